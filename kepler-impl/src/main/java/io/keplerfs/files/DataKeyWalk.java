@@ -18,6 +18,7 @@ import io.keplerfs.base.async.Loop;
 import io.keplerfs.base.encryption.CopyNotes;
 import io.keplerfs.base.encryption.FileKey;
 import io.keplerfs.base.encryption.WrappedKey;
+import io.keplerfs.base.rules.MirrorBookkeeping;
 import io.keplerfs.files.RewrapCursor.Stage;
 import io.keplerfs.values.VersionId;
 import java.util.List;
@@ -127,7 +128,7 @@ record DataKeyWalk(Loop loop, EmbeddedCluster cluster) {
     CompletableFuture<Optional<RewrapCursor>> step(RewrapCursor at, Visitor visitor) {
         // A target that takes over deletes the claim, and the copies become its own files.
         return cluster.bucket(at.bucket())
-                .findAsync(CopyNotes.CLAIM)
+                .findAsync(MirrorBookkeeping.CLAIM)
                 .thenCompose(claim -> page(at, new Visits(visitor, at.bucket(), claim.isPresent())))
                 .exceptionallyCompose(Futures.recover(NotFoundException.class, deleted -> afterBucket(at)));
     }

@@ -2,7 +2,6 @@ package io.keplerfs.client;
 
 import static io.keplerfs.client.GatewaysOnLoopback.ETAG;
 import static io.keplerfs.client.GatewaysOnLoopback.file;
-import static io.keplerfs.client.GatewaysOnLoopback.head;
 import static io.keplerfs.client.GatewaysOnLoopback.problem;
 import static io.keplerfs.client.GatewaysOnLoopback.range;
 import static io.keplerfs.client.GatewaysOnLoopback.request;
@@ -14,7 +13,6 @@ import io.keplerfs.FileSnapshot;
 import io.keplerfs.GetOptions;
 import io.keplerfs.NotFoundException;
 import io.keplerfs.UnavailableException;
-import io.keplerfs.inner.FleetingSnapshot;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
@@ -80,20 +78,6 @@ class RemoteStreamTest {
 
         assertThat(text(snapshot.stream(1, 2))).isEqualTo("bc");
         assertThat(gateways.a().getRequestCount()).isEqualTo(1);
-    }
-
-    @Test
-    void aNodeThatGivesNoHandlesIsAskedWithAHead() throws Exception {
-        gateways.a()
-                .enqueue(problem(400, "invalid-request", "the parameter show must be content, info or parts")
-                        .build());
-        gateways.a().enqueue(head(CONTENT.length()).build());
-        gateways.a().enqueue(range(CONTENT, 5, 14).build());
-
-        FileSnapshot snapshot = gateways.reports().snapshot("q3", GetOptions.defaults());
-
-        assertThat(text(snapshot.stream(5, 10))).isEqualTo("5678901234");
-        assertThat(((FleetingSnapshot) snapshot).endsWithVersion()).isTrue();
     }
 
     @Test

@@ -15,6 +15,7 @@ import io.keplerfs.KeplerOptions;
 import io.keplerfs.PartUpload;
 import io.keplerfs.PutOptions;
 import io.keplerfs.admin.Salvage;
+import io.keplerfs.text.S3Notes;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -82,6 +83,11 @@ class LogSalvageTest {
     }
 
     private static List<Object> describe(Bucket logs) throws IOException {
+        return describe(logs, false);
+    }
+
+    /** @param asPlain whether to leave out the notes that the encryption of a plain file adds */
+    private static List<Object> describe(Bucket logs, boolean asPlain) throws IOException {
         List<Object> all = new ArrayList<>();
         for (FileVersion version : logs.versions().list("")) {
             FileInfo file = version.file();
@@ -91,7 +97,7 @@ class LogSalvageTest {
                         file.version(),
                         file.contentType(),
                         file.metadata(),
-                        file.notes(),
+                        asPlain ? file.notes().without(S3Notes.ENCRYPTION).without(S3Notes.MULTIPART) : file.notes(),
                         Arrays.hashCode(content.readAllBytes())));
             }
         }
@@ -196,7 +202,11 @@ class LogSalvageTest {
             salvage.restoreInto(remote, result -> outcomes.add(result.outcome()));
 
             assertThat(outcomes).hasSize(153).containsOnly(Salvage.Outcome.RESTORED);
-            assertThat(describe(fresh.cluster().bucket("logs"))).isEqualTo(expected);
+            Bucket logs = fresh.cluster().bucket("logs");
+            assertThat(describe(logs, encryption == Encryption.AFTER_THE_LAST_LINE))
+                    .isEqualTo(expected);
+            assertThat(logs.versions().list(""))
+                    .allMatch(version -> version.file().isEncrypted() == (encryption != Encryption.NONE));
         }
         String bytes = "SELECT sum(size) FROM chunks";
         assertThat(number("fresh", bytes)).isLessThan(2 * number("lost", bytes));

@@ -23,12 +23,6 @@ import java.util.TreeMap;
  * </ul>
  */
 public final class CopyNotes {
-    /** The key of the file that marks a bucket as the target of a mirror. */
-    public static final String CLAIM = ".kepler/claim";
-
-    /** The keys of the index of a backup begin with this. */
-    public static final String INDEX = ".kepler/index/";
-
     /** The note that has the origin of a copy. If the original has a note with that name, its value follows after a line break. */
     public static final String ORIGIN = "kepler.origin";
 
@@ -39,11 +33,6 @@ public final class CopyNotes {
     private static final int HASH_IN_ORIGIN = 2 + HALF;
 
     private CopyNotes() {}
-
-    /** Whether this is the claim or the index. They have no content of a file, and a target without keys must store and read them. */
-    public static boolean isBookkeeping(String key) {
-        return key.equals(CLAIM) || key.startsWith(INDEX);
-    }
 
     /** Whether a mirror has sent the file with exactly these notes. That is false if the target has encrypted it. */
     public static boolean isAsSent(String contentType, Map<String, String> metadata, Notes notes) {

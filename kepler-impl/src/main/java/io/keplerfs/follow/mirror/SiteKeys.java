@@ -1,6 +1,6 @@
 package io.keplerfs.follow.mirror;
 
-import io.keplerfs.base.encryption.CopyNotes;
+import io.keplerfs.base.rules.MirrorBookkeeping;
 import java.util.Optional;
 
 /**
@@ -8,7 +8,7 @@ import java.util.Optional;
  * that it cannot replace the claim. The copies keep the order of their files.
  */
 public final class SiteKeys {
-    public static final String CLAIM = CopyNotes.CLAIM;
+    public static final String CLAIM = MirrorBookkeeping.CLAIM;
 
     public static final String RESERVED = ".kepler/";
     private static final String MOVED = RESERVED + "files/";

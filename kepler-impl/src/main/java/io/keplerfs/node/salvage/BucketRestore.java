@@ -24,9 +24,9 @@ import io.keplerfs.PreconditionFailedException;
 import io.keplerfs.PutOptions;
 import io.keplerfs.admin.Salvage.Outcome;
 import io.keplerfs.admin.Salvage.Result;
-import io.keplerfs.base.encryption.CopyNotes;
 import io.keplerfs.base.encryption.KeyProof;
 import io.keplerfs.base.rules.BucketRules;
+import io.keplerfs.base.rules.MirrorBookkeeping;
 import io.keplerfs.files.lookup.SalvagedVersion;
 import io.keplerfs.restore.RestoreDestination;
 import io.keplerfs.restore.RestorePlan;
@@ -91,7 +91,7 @@ record BucketRestore(
     private static boolean needsEncryption(SalvagedVersion version) {
         return !version.isMarker()
                 && !version.info().isEncrypted()
-                && !CopyNotes.isBookkeeping(version.info().key());
+                && !MirrorBookkeeping.includes(version.info().key());
     }
 
     /** A cluster without the key, such as a drill, must still get the plain files. So its bucket encrypts only after them. */
@@ -316,7 +316,7 @@ record BucketRestore(
             condition = newest.isEmpty() ? condition.retryOf(file.version()) : condition.withVersion(file.version());
         }
         condition = token.isPresent() ? condition.withFencingToken(token.getAsLong()) : condition;
-        UnaryOperator<PutOptions> meaning = CopyNotes.isBookkeeping(file.key())
+        UnaryOperator<PutOptions> meaning = MirrorBookkeeping.includes(file.key())
                 ? PutOptions::withStoredBytes
                 : options -> BucketRules.forBytesOf(file.notes(), options);
         UnaryOperator<PutOptions> described = options -> meaning.apply(options.withContentType(file.contentType())

@@ -40,9 +40,7 @@ record BackupDraw(
         /** The check is a drill into the bucket that an earlier drill has filled before the damage. */
         REPEATED_DRILL,
         /** The source is full during the check. */
-        FULL_QUOTA,
-        /** The check gets the bucket through a wrapper of the application. */
-        WRAPPED_BUCKET
+        FULL_QUOTA
     }
 
     boolean has(Twist twist) {

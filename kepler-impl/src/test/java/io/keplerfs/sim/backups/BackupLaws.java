@@ -10,7 +10,6 @@ import io.keplerfs.restore.RestorePlan;
 import io.keplerfs.sim.backups.BackupDraw.Destination;
 import io.keplerfs.sim.backups.BackupDraw.Keys;
 import io.keplerfs.sim.backups.BackupDraw.Tool;
-import io.keplerfs.sim.backups.BackupDraw.Twist;
 import io.keplerfs.sim.backups.BackupStory.Observed;
 import io.keplerfs.sim.backups.BackupStory.Report;
 import io.keplerfs.sim.backups.BucketState.Version;
@@ -219,12 +218,7 @@ public final class BackupLaws implements Workload {
                         "the check passes, and the restore says " + report.text());
                 require(
                         2,
-                        check.isClean()
-                                || !seen.damaged().isEmpty()
-                                || draw.keys() == Keys.LOST
-                                || (draw.has(Twist.FULL_QUOTA)
-                                        && draw.has(Twist.WRAPPED_BUCKET)
-                                        && check.text().contains("quota")),
+                        check.isClean() || !seen.damaged().isEmpty() || draw.keys() == Keys.LOST,
                         "the check fails without a cause: " + check.text());
             });
         }

@@ -543,8 +543,7 @@ final class BackupStory {
             source.admin().quotas().count(name);
             clusters.pause(Duration.ofSeconds(3));
         }
-        KeplerCluster cluster = draw.has(Twist.WRAPPED_BUCKET) ? refusing(KeplerCluster.class, source) : source;
-        return Optional.of(report((named, text) -> new SiteCopy(cluster, name, site, link)
+        return Optional.of(report((named, text) -> new SiteCopy(source, name, site, link)
                 .verify(true, finding -> {
                     if (finding.lacksMac() && hasMac.test(finding.key())) {
                         unproven.add(finding.key());

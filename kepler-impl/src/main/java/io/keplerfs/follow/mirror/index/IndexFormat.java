@@ -6,7 +6,7 @@ import com.google.common.base.Strings;
 import com.google.gson.JsonArray;
 import com.google.gson.JsonElement;
 import com.google.gson.JsonObject;
-import io.keplerfs.base.encryption.CopyNotes;
+import io.keplerfs.base.rules.MirrorBookkeeping;
 import io.keplerfs.base.wire.JsonTrees;
 import io.keplerfs.base.wire.StrictJson;
 import java.io.ByteArrayInputStream;
@@ -43,7 +43,7 @@ import java.util.zip.GZIPOutputStream;
  */
 public final class IndexFormat {
     /** Of the keys at the target. */
-    public static final String PREFIX = CopyNotes.INDEX;
+    public static final String PREFIX = MirrorBookkeeping.INDEX;
 
     /** Of an object, also without compression. A full part with the longest keys, all of them escaped, stays below it. */
     public static final int MAX_BYTES = 16 << 20;
