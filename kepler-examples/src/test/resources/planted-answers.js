@@ -17,9 +17,7 @@ window.planted = (() => {
     { status, headers: { 'Content-Type': 'application/problem+json' } });
 
   return {
-    json: (path, json) => answers.set(path, () => Response.json(json)),
     noRoute: path => answers.set(path, () => problem(404, 'no-such-route')),
-    noParameters: path => answers.set(path, url => url.search && problem(400, 'invalid-request')),
     forget: path => answers.delete(path),
   };
 })();

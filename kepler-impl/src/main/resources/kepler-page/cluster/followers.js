@@ -60,9 +60,8 @@ function Row({ follower }) {
     </li>`;
 }
 
-export function Followers({ followers, problem, isTooEarly }) {
+export function Followers({ followers, problem }) {
   const [showsAll, setShowsAll] = useState(false);
-  if (isTooEarly) return html`<p class="upgrade">Mirrors, webhooks and quotas need format level 2.</p>`;
   if (followers.length === 0) return problem && html`<p class="upgrade">The mirrors are not known. ${problem}</p>`;
   const shown = showsAll ? followers : followers.slice(0, FIRST_ROWS);
   return html`

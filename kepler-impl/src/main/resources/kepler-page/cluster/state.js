@@ -37,9 +37,6 @@ export const needsAttention = member => holdsData(member) && (member.state !== '
 export const copiesOf = ({ members, replicationFactor }) =>
   Math.min(replicationFactor, members.filter(member => member.owner).length);
 
-/** False while the level is unknown, because a node then says itself what it cannot do. */
-export const isBelowLevel = ({ upgrade }, level) => upgrade?.level > 0 && upgrade.level < level;
-
 const HANDLERS = {
   status({ self, health, replicationFactor, members, upgrade = null, s3Uri = null, log = [] }) {
     Object.assign(known, { upgrade, s3Uri });

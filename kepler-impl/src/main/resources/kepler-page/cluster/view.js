@@ -8,7 +8,7 @@ import { Followers, useFollowers } from './followers.js';
 import { headlineOf } from './headline.js';
 import { Nodes } from './nodes.js';
 import { Ring } from './ring.js';
-import { cluster, isBelowLevel } from './state.js';
+import { cluster } from './state.js';
 import { UnreadableFiles } from './unreadable.js';
 import { Upgrade } from './upgrade.js';
 import { Work, workOf } from './work.js';
@@ -31,7 +31,7 @@ export function ClusterView() {
         <${Upgrade} upgrade=${state.upgrade}/>
         ${state.s3Uri && html`<p class="upgrade s3">S3 endpoint of this node: <code>${state.s3Uri}</code></p>`}
         ${work && html`<${Work} ...${shared}/>`}
-        ${isKnown && html`<${Followers} ...${{ followers, problem }} isTooEarly=${isBelowLevel(state, 2)}/>`}
+        ${isKnown && html`<${Followers} ...${{ followers, problem }}/>`}
         ${isKnown && figures}
       </div>
       ${isKnown && html`<div class="show"><${Ring} ...${shared}/><${Events} log=${state.log}/></div>`}

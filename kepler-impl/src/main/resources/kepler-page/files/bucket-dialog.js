@@ -1,6 +1,5 @@
 // Shows size, quota, expiry and versioning of a bucket, and changes what the key may change.
 import { useLayoutEffect, useRef, useState } from 'preact/hooks';
-import { cluster, isBelowLevel } from '../cluster/state.js';
 import { may, mayChangeSettings } from '../net/rights.js';
 import { session } from '../net/session.js';
 import { ask, Field, useForm } from '../ui/dialogs.js';
@@ -8,7 +7,6 @@ import { bytes, dateAndTime, exactBytes, number, plural } from '../ui/format.js'
 import { useLoaded } from '../ui/hooks.js';
 import { html } from '../ui/html.js';
 import { announce } from '../ui/notices.js';
-import { useStore } from '../ui/store.js';
 import { Dialog, IconButton } from '../ui/widgets.js';
 import { changeVersioning, loadExpiry, loadSettings } from './settings.js';
 import { changeQuota, countNow, loadUsage, QuotaBar, useUsage } from './usage.js';
@@ -100,9 +98,8 @@ function Changes({ bucket, settings, usage, close }) {
   const form = useRef();
   // The form takes the place of the button that has the focus.
   useLayoutEffect(() => form.current.elements[0].focus(), []);
-  const isTooEarly = useStore(cluster, state => isBelowLevel(state, 2));
   const isOperator = Boolean(usage) && may('operate');
-  const hasQuotaFields = isOperator && !isTooEarly && Boolean(session.state.token);
+  const hasQuotaFields = isOperator && Boolean(session.state.token);
   const hasFields = hasQuotaFields || mayChangeSettings(bucket);
   const { submit, error } = useForm(async ({ versioning = settings.versioning, ...typed }) => {
     const isNewQuota = Object.keys(typed).some(field => typed[field] !== limits[field]);
@@ -115,12 +112,10 @@ function Changes({ bucket, settings, usage, close }) {
     <form ref=${form} onSubmit=${submit}>
       ${mayChangeSettings(bucket) && html`<${VersioningField} settings=${settings}/>`}
       ${hasQuotaFields && html`<${QuotaFields} limits=${limits}/>`}
-      ${isOperator && isTooEarly && html`
-        <p>A quota needs format level 2. The Cluster view tells what that waits for.</p>`}
       ${error}
       <div class="does">
         ${hasFields && html`<button class="main">Save</button>`}
-        ${isOperator && !isTooEarly && !hasQuotaFields && html`
+        ${isOperator && !hasQuotaFields && html`
           <button type="button" onClick=${() => session.update({ needsKey: true })}>Sign in to set a quota</button>`}
         <button type="button" class="quiet" onClick=${close}>${hasFields ? 'Cancel' : 'Close'}</button>
       </div>

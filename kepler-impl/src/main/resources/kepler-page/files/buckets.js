@@ -1,4 +1,4 @@
-import { call, readPage } from '../net/api.js';
+import { call } from '../net/api.js';
 import { may } from '../net/rights.js';
 import { session } from '../net/session.js';
 import { folderHref, openFolder } from '../shell/route.js';
@@ -24,7 +24,7 @@ export const isBucketName = name => NAME.test(name);
 
 /** A node lists the buckets that the key may read. Those that it may only write are named in its rights. */
 async function loadPage(known, after) {
-  const page = await readPage('/v1/buckets', { limit: PAGE_SIZE, after });
+  const page = await call('GET', '/v1/buckets', { query: { limit: PAGE_SIZE, after } });
   loadUsages({ limit: PAGE_SIZE, after });
   const readable = page.buckets.map(bucket => bucket.name);
   const writable = session.state.rights?.write.filter(isBucketName) ?? [];

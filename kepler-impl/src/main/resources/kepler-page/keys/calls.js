@@ -1,12 +1,12 @@
 // The calls about access keys. None that writes is repeated: it could make a second key, or undo a later change.
-import { callOnce, readPage } from '../net/api.js';
+import { call, callOnce } from '../net/api.js';
 
 const PAGE_SIZE = 200;
 
 const pathOf = ({ id }) => `/v1/access-keys/${encodeURIComponent(id)}`;
 
 export const listKeys = (prefix, after, signal) =>
-  readPage('/v1/access-keys', { prefix: prefix || null, after, limit: PAGE_SIZE }, signal);
+  call('GET', '/v1/access-keys', { query: { prefix: prefix || null, after, limit: PAGE_SIZE }, signal });
 
 /** Returns the key with its `secret` and `token`, which no later call tells. */
 export const createKey = json => callOnce('POST', '/v1/access-keys', { json });

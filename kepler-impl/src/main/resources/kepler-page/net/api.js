@@ -114,10 +114,6 @@ export const callOnce = (method, path, options) => retry(() => request(method, p
   throw new Error((problem.detail || problem.message) + doubt);
 }));
 
-/** Reads a page of buckets or access keys. A node of an older release refuses the parameters, and lists them all. */
-export const readPage = (path, query, signal) => call('GET', path, { query, signal })
-  .catch(problem => (problem.kind === 'invalid-request' ? call('GET', path, { signal }) : Promise.reject(problem)));
-
 export async function loadSession() {
   const { auth } = await call('GET', '/v1/session');
   session.update({ auth, needsKey: auth === 'keys' });

@@ -82,7 +82,6 @@ class LargeClusterPageIT {
                     ...(i < updated ? {release: '0.2.0', newestLevel: 2} : {release: 'eb7be69e', newestLevel: 1})}))});
                 tell(4)""");
         browser.awaitText(".upgrade", "Level 2 waits for node-004, node-005.")
-                .awaitText(".upgrade", "Mirrors, webhooks and quotas need format level 2.")
                 .awaitText(".upgrade", "0.2.0 (levels 1 to 2) node-000, node-001, node-002 and 1");
         browser.click("node-005")
                 .awaitText(".node-more", "eb7be69e (level 1)")

@@ -347,22 +347,14 @@ class PageOperatingIT {
     }
 
     @Test
-    void anOlderNodeAndALowerLevelAreNamed() throws Exception {
+    void aRouteThatTheNodeLacksIsNamed() throws Exception {
         cluster.createBucket("ancient");
-        visit("files/ancient/").evaluate("""
-                ['/v1/usage', '/v1/buckets/ancient/usage', '/v1/mirrors'].forEach(planted.noRoute);
-                ['/v1/buckets', '/v1/access-keys'].forEach(planted.noParameters)""");
+        visit("files/ancient/")
+                .evaluate("['/v1/usage', '/v1/buckets/ancient/usage', '/v1/mirrors'].forEach(planted.noRoute)");
         browser.signIn(ROOT).awaitText(".buckets", "ancient").click("Bucket");
         browser.awaitText("dialog", "Size and quota are not known. The connected node runs an older release")
                 .awaitElement("[name=versioning]")
                 .click("Cancel");
-        browser.click("Keys").awaitText(".count", keys.list().size() + " key");
         browser.click("Cluster").awaitText(".say", "The mirrors are not known. The connected node runs an older");
-
-        visit("files/ancient/").evaluate("""
-                planted.noRoute('/v1/cluster/events');
-                planted.json('/v1/cluster', {members: [], upgrade: {level: 1, targetLevel: 2, members: []}})""");
-        browser.signIn(ROOT).click("Bucket").awaitText("dialog", "A quota needs format level 2.");
-        assertThat(browser.text("dialog")).doesNotContain("Quota of bytes");
     }
 }
