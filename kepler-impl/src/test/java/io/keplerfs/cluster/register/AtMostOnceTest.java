@@ -47,6 +47,14 @@ class AtMostOnceTest {
         assertThat(judge(write, value, owners).verdict()).isEqualTo(expected);
     }
 
+    /** An owner that has the value of time 40 has not accepted the attempt, so it knows the write from another request. */
+    @ParameterizedTest
+    @CsvSource({"sent, rv-, REPEATED", "sent, vv-, NOT_YET", "sent twice, rv-, NOT_YET", "sent withdrawn, rv-, NOT_YET"
+    })
+    void aMemoryFromBeforeAllAttemptsShowsARepetition(String write, String owners, Verdict expected) {
+        assertThat(judge(write, "40", owners).verdict()).isEqualTo(expected);
+    }
+
     @ParameterizedTest
     @CsvSource({"sent, 50 40, ro-", "retry, 50, rr-"})
     void ruleAFindsTheWriteInTheCurrentValue(String write, String value, String owners) {
