@@ -35,8 +35,9 @@ record AsideTable(SqlConnection sql) {
     private static final String AFTER = "SELECT " + RegisterTable.OF_EVERY_SCHEMA
             + " FROM files_aside WHERE (bucket, shard, key) > (?, ?, ?) ORDER BY bucket, shard, key LIMIT ?";
 
-    private static final String PURGE = "DELETE FROM files_aside WHERE (bucket, shard, key) IN"
-            + " (SELECT bucket, shard, key FROM files_aside ORDER BY bucket, shard, key LIMIT ?)";
+    /** SQLite 3.55 scans the whole table unless the limited query is nested once more. */
+    private static final String PURGE = "DELETE FROM files_aside WHERE (bucket, shard, key) IN (SELECT * FROM"
+            + " (SELECT bucket, shard, key FROM files_aside ORDER BY bucket, shard, key LIMIT ?))";
 
     private static final String MOVE =
             "UPDATE files_aside SET shard = ?4" + RegisterTable.THIS_KEY + " AND length(value) > 0 AND value != ?5";

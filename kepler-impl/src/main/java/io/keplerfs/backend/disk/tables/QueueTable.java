@@ -41,10 +41,11 @@ interface QueueTable extends SqlTable {
             SELECT target_node_id FROM replication_queue
             WHERE target_node_id > ? AND length(target_node_id) = 16 ORDER BY target_node_id LIMIT 1""";
 
+    /** SQLite 3.55 scans the whole table unless the limited query is nested once more. */
     String REMOVE_FOR = """
-            DELETE FROM replication_queue WHERE (kind, id, target_node_id) IN
+            DELETE FROM replication_queue WHERE (kind, id, target_node_id) IN (SELECT * FROM
               (SELECT kind, id, target_node_id FROM replication_queue WHERE target_node_id = ?
-                ORDER BY priority, next_attempt, kind, id LIMIT ?)""";
+                ORDER BY priority, next_attempt, kind, id LIMIT ?))""";
 
     @Override
     default List<QueueRow> due(@Nullable NodeId target, long nowMillis, int limit) {

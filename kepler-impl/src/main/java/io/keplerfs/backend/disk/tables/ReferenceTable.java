@@ -154,9 +154,10 @@ interface ReferenceTable extends SqlTable {
 
     @Override
     default int removeDroppedReferences(long untilMillis, int limit) {
-        String statement =
-                "DELETE FROM chunk_refs WHERE (chunk_id, upload_id) IN (SELECT chunk_id, upload_id FROM chunk_refs"
-                        + " WHERE state = 'DROPPED' AND since <= ? ORDER BY since, chunk_id, upload_id LIMIT ?)";
+        // SQLite 3.55 scans the whole table unless the limited query is nested once more.
+        String statement = "DELETE FROM chunk_refs WHERE (chunk_id, upload_id) IN (SELECT * FROM"
+                + " (SELECT chunk_id, upload_id FROM chunk_refs"
+                + " WHERE state = 'DROPPED' AND since <= ? ORDER BY since, chunk_id, upload_id LIMIT ?))";
         return sql().update(statement, untilMillis, limit);
     }
 
