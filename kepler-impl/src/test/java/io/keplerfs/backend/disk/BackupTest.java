@@ -85,9 +85,8 @@ class BackupTest {
         DirectoryReset.refuseComplete(root());
     }
 
-    /** Release eb7be69e refuses every number above 13. */
     @ParameterizedTest
-    @CsvSource({"1, 13", "2, 2013"})
+    @CsvSource({"6, 6013", "7, 7013"})
     void aBackupTellsItsFormatLevel(int level, long userVersion) throws IOException, SQLException {
         Path backup = home.resolve("backup.db");
         try (DiskStore store = DiskStore.open(DiskFixture.options(root()))) {

@@ -363,7 +363,7 @@ class ChunkCompressionTest {
         }
         new DirectoryReset(Thread::new, UUID::randomUUID, () -> NOON, disk).reset(root, slices -> {});
 
-        assertThat(root.resolve("node.json")).content().containsPattern("\"format\": ?3");
+        assertThat(root.resolve("node.json")).content().containsPattern("\"format\": ?6");
         open();
         assertReadable(TEXT);
         assertCounted(1, 1, saved);

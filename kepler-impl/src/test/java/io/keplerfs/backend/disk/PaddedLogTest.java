@@ -40,7 +40,7 @@ class PaddedLogTest {
         disk = new RecordingDisk(root);
         store = DiskStore.open(DiskFixture.withoutCheckpoints(root), disk);
         segment = segments(root).get(0);
-        done(store.markFormatLevel(2));
+        done(store.markFormatLevel(6));
     }
 
     @AfterEach
@@ -66,22 +66,20 @@ class PaddedLogTest {
     }
 
     @Test
-    void largeGroupsAreWrittenOnlyOnce() throws IOException {
-        for (int i = 0; i < 20; i++) {
-            put(store, row(i, 5, text("large", 64 << 10)));
-        }
+    void aStoreThatIsNotMarkedYetHasNoPadding() throws IOException {
+        store.close();
+        store = DiskStore.open(DiskFixture.withoutCheckpoints(root), disk);
+
+        put(store, row(1, 5, "one"));
 
         assertThat(padding()).isZero();
     }
 
     @Test
-    void levelOneHasNoPaddingAlsoAfterAPromiseHasEnded() throws IOException {
-        put(store, row(1, 5, "one"));
-        assertThat(padding()).isPositive();
-
-        done(store.markFormatLevel(1));
-        assertThat(padding()).isZero();
-        put(store, row(2, 5, "two"));
+    void largeGroupsAreWrittenOnlyOnce() throws IOException {
+        for (int i = 0; i < 20; i++) {
+            put(store, row(i, 5, text("large", 64 << 10)));
+        }
 
         assertThat(padding()).isZero();
     }
@@ -120,7 +118,7 @@ class PaddedLogTest {
         store.close();
         disk.setTotalBytes(LogFixture.TINY_DISK);
         store = DiskStore.open(DiskFixture.withoutCheckpoints(root), disk);
-        done(store.markFormatLevel(2));
+        done(store.markFormatLevel(6));
         put(store, row(1, 5, "one"));
         long last = LogFile.unpaddedBytes(segment);
         put(store, row(2, 5, "two"));

@@ -310,7 +310,7 @@ class GrowingCopyTest {
         send("file");
         assertThat(ownObjects()).hasSize(2);
         two.source.delete("file");
-        send("file");
+        send("file", "twin");
 
         assertThat(ownObjects()).hasSize(1);
         assertRestores("twin");

@@ -27,6 +27,7 @@ import io.keplerfs.UnavailableException;
 import io.keplerfs.admin.MirrorCopy;
 import io.keplerfs.admin.MirrorOptions;
 import io.keplerfs.base.notes.FollowRule;
+import io.keplerfs.follow.mirror.index.IndexFormat;
 import io.keplerfs.follow.targets.KeyRefusedException;
 import io.keplerfs.follow.targets.OperatorNeededException;
 import io.keplerfs.follow.targets.TargetDownException;
@@ -64,6 +65,12 @@ class MirrorDeliveryTest {
         node.close();
     }
 
+    private List<String> copiesWithoutIndex() {
+        return keys(two.copies).stream()
+                .filter(key -> !key.startsWith(IndexFormat.PREFIX))
+                .toList();
+    }
+
     @Test
     void aPauseBreaksOffALargeFileAndPreventsADelete() throws IOException {
         two.mirror("deleted");
@@ -76,7 +83,7 @@ class MirrorDeliveryTest {
         assertThatThrownBy(() -> deliver(mirror, "large")).hasMessage("paused");
         assertThatThrownBy(() -> deliver(mirror, "deleted")).hasMessage("paused");
 
-        assertThat(TwoSites.keys(two.copies)).containsExactly(".kepler/claim", "deleted");
+        assertThat(copiesWithoutIndex()).containsExactly(".kepler/claim", "deleted");
     }
 
     @Test
@@ -167,7 +174,7 @@ class MirrorDeliveryTest {
         two.cluster.deleteBucket(two.source.name());
         two.cluster.createBucket(two.source.name());
         assertThatThrownBy(() -> two.begin(1)).hasMessageContaining("kepler mirror adopt");
-        assertThat(keys(two.copies)).containsExactly(".kepler/claim", "a");
+        assertThat(copiesWithoutIndex()).containsExactly(".kepler/claim", "a");
     }
 
     @Test
@@ -240,7 +247,7 @@ class MirrorDeliveryTest {
 
         deliver(two.begin(2), ".kepler/claim");
 
-        assertThat(keys(two.copies)).containsExactly(".kepler/claim", ".kepler/files/claim");
+        assertThat(copiesWithoutIndex()).containsExactly(".kepler/claim", ".kepler/files/claim");
     }
 
     @Test
@@ -343,6 +350,9 @@ class MirrorDeliveryTest {
         two.source.delete("\uD83D\uDE00");
         Site paged = (Site) Proxy.newProxyInstance(
                 Site.class.getClassLoader(), new Class<?>[] {Site.class}, (self, method, arguments) -> {
+                    if (!method.getName().equals("listAfter")) {
+                        return method.invoke(two.site, arguments);
+                    }
                     List<Site.Listed> all =
                             two.site.listAfter((String) arguments[0]).files();
                     return all.size() <= pageSize
@@ -350,13 +360,7 @@ class MirrorDeliveryTest {
                             : new Site.Page(all.subList(0, pageSize), Optional.of("more"));
                 });
 
-        assertThat(compare(new MirrorDelivery(
-                        two.cluster,
-                        two.cluster.bucketInfo(two.source.name()),
-                        MirrorOptions.defaults(),
-                        paged,
-                        two.link(),
-                        new SourceNode(1, () -> 0))))
+        assertThat(compare(two.begin(two.source, MirrorOptions.defaults(), paged, 1)))
                 .containsExactlyInAnyOrder(".kepler/a", ".kepler/x", ".kepler/z", "b", "z", "\uD83D\uDE00");
     }
 

@@ -53,7 +53,7 @@ class DataDirectoryTest {
 
         assertThat(Files.readString(root().resolve("node.json"))).isEqualTo("""
                         {
-                          "format": 1,
+                          "format": 6,
                           "nodeId": "%s",
                           "label": "node-a",
                           "createdMillis": 1767268800000
@@ -101,7 +101,7 @@ class DataDirectoryTest {
     void aDirectoryOfANewerReleaseIsRefused() throws IOException {
         openAndClose();
         Path file = root().resolve("node.json");
-        Files.writeString(file, Files.readString(file).replace("\"format\": 1", "\"format\": 99"));
+        Files.writeString(file, Files.readString(file).replace("\"format\": 6", "\"format\": 99"));
 
         isRefused("has format 99", "up to " + FormatLevel.NEWEST.number(), "use a release");
         assertThatIOException()
@@ -116,12 +116,12 @@ class DataDirectoryTest {
         String unmarked = Files.readString(file);
 
         try (DiskStore store = DiskStore.open(DiskFixture.options(root()))) {
-            store.markFormatLevel(2).join();
+            store.markFormatLevel(7).join();
         }
-        assertThat(file).hasContent(unmarked.replace("\"format\": 1", "\"format\": 2"));
+        assertThat(file).hasContent(unmarked.replace("\"format\": 6", "\"format\": 7"));
 
         try (DiskStore store = DiskStore.open(DiskFixture.options(root()))) {
-            store.markFormatLevel(1).join();
+            store.markFormatLevel(6).join();
         }
         assertThat(file).hasContent(unmarked);
     }

@@ -80,7 +80,9 @@ class StatementStepsTest {
             "LogReplay.java",
             1, // It repeats the statements of the log.
             "MetadataDatabase.java",
-            5, // It opens the database, and checks every page.
+            4, // It opens the database, and checks every page.
+            "UnloggedValues.java",
+            1, // It ends a conversion at a start.
             "ReadOnlyDatabase.java",
             7, // A rebuild reads every row.
             "SetAsideDiscard.java",
