@@ -1,10 +1,7 @@
 package io.keplerfs.nio;
 
 import io.keplerfs.Bucket;
-import io.keplerfs.GetOptions;
-import io.keplerfs.KeplerException;
 import io.keplerfs.ListOptions;
-import io.keplerfs.NotFoundException;
 import io.keplerfs.Waiting;
 import io.keplerfs.work.Interrupts;
 import java.io.File;
@@ -18,7 +15,6 @@ import java.nio.file.ProviderMismatchException;
 import java.nio.file.WatchEvent;
 import java.nio.file.WatchKey;
 import java.nio.file.WatchService;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
@@ -255,15 +251,6 @@ final class BucketPath implements Path {
             Thread.currentThread().interrupt();
             return !Interrupts.mustStop() && isKnownAsDirectory();
         } catch (ExecutionException | TimeoutException | IllegalStateException unknown) {
-            return false;
-        }
-    }
-
-    private boolean hasFile() throws KeplerException {
-        try {
-            bucket().head(key(), GetOptions.defaults().withTimeout(Duration.ofSeconds(URI_WAIT_SECONDS)));
-            return true;
-        } catch (NotFoundException absent) {
             return false;
         }
     }
