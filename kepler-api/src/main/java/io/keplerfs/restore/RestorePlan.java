@@ -298,12 +298,6 @@ public final class RestorePlan {
         return keepsVersionsAsTheyWere(S3Notes.LOCK) ? file : provider.withDefaultRetention(present, file, now);
     }
 
-    /** Whether a rebuild has set the encryption of the destination, whose cluster may not have the key yet. */
-    public boolean bringsEncryption() {
-        return keepsVersionsAsTheyWere(S3Notes.ENCRYPTION)
-                && original.encryptionKey().isPresent();
-    }
-
     /**
      * Whether the restored files are exempt from this setting. A rebuild exempts them from a setting that it has copied from the old
      * bucket, because that setting may be newer than the files. A setting that the destination had before applies to every file.

@@ -106,43 +106,61 @@ class EncryptedSalvageTest {
     }
 
     @Test
-    void aClusterWithOtherKeysGetsThePlainFilesAndThenTheEncryption() throws IOException {
+    void aClusterWithOtherKeysGetsTheEncryptionAndNoPlainFile() throws IOException {
         try (KeplerNode lost = start("lost", false)) {
             lost.cluster().createBucket("docs").put("a", random(9));
             lost.cluster().changeBucket("docs", settings -> settings.withEncryption("payroll"));
         }
         try (Salvage salvage = Salvage.open(List.of(home.resolve("lost")));
                 KeplerNode fresh = start("fresh", true)) {
-            salvage.restoreInto(fresh.cluster(), result -> {});
+            List<Salvage.Result> results = new ArrayList<>();
+            salvage.restoreInto(fresh.cluster(), results::add);
 
-            assertThat(fresh.cluster().bucket("docs").get("a")).isEqualTo(random(9));
+            assertThat(results)
+                    .singleElement()
+                    .matches(result -> result.detail().contains("lacks its key 'payroll'"));
+            assertThat(fresh.cluster().bucket("docs").find("a")).isEmpty();
             assertThat(fresh.cluster().bucketInfo("docs").settings().encryptionKey())
                     .contains("payroll");
         }
     }
 
     @ParameterizedTest
-    @CsvSource({"OFF, true", "ON, false"})
-    void filesComeBackReadableAndPlainOnesAreEncryptedIfTheKeyIsThere(Versioning versioning, boolean hasKeyMeanwhile)
-            throws IOException {
+    @CsvSource({"OFF", "ON"})
+    void plainFilesWaitForTheKeyAndAllComeBackEncrypted(Versioning versioning) throws IOException {
         Map<FileInfo, Boolean> files;
         try (KeplerNode lost = start("lost", true)) {
             files = fill(lost.cluster(), versioning);
         }
+        try (Salvage salvage = Salvage.open(List.of(home.resolve("lost")));
+                KeplerNode fresh = start("fresh", false)) {
+            List<Salvage.Result> results = new ArrayList<>();
+            salvage.restoreInto(fresh.cluster(), results::add);
+
+            assertThat(results).hasSize(files.size()).allSatisfy(result -> {
+                assertThat(result.outcome()).isEqualTo(Outcome.INCOMPLETE);
+                assertThat(result.detail()).contains("lacks its key 'default'");
+            });
+            assertThat(fresh.cluster().bucketInfo("secret").settings().encryptionKey())
+                    .isPresent();
+
+            results.clear();
+            salvage.restoreAsDrill(home.resolve("drill"), results::add);
+            assertThat(results).hasSize(files.size()).allSatisfy(result -> {
+                assertThat(result.outcome()).isEqualTo(Outcome.RESTORED);
+                assertThat(result.detail().contains("cannot decrypt"))
+                        .isEqualTo(result.file().isEncrypted());
+            });
+        }
 
         try (Salvage salvage = Salvage.open(List.of(home.resolve("lost")));
-                KeplerNode fresh = start("fresh", hasKeyMeanwhile);
+                KeplerNode fresh = start("fresh", true);
                 KeplerCluster remote =
                         KeplerCluster.connect(fresh.httpUri().orElseThrow().toString())) {
             for (Outcome expected : List.of(Outcome.RESTORED, Outcome.ALREADY_PRESENT)) {
                 List<Salvage.Result> results = new ArrayList<>();
                 salvage.restoreInto(remote, results::add);
                 assertThat(results).hasSize(files.size()).allMatch(result -> result.outcome() == expected);
-                assertThat(results)
-                        .allMatch(result -> result.detail().contains("cannot decrypt")
-                                == (expected == Outcome.RESTORED
-                                        && !hasKeyMeanwhile
-                                        && result.file().isEncrypted()));
             }
         }
 
@@ -158,7 +176,7 @@ class EncryptedSalvageTest {
                             .as(file.key())
                             .isEqualTo(-1);
                 }
-                assertThat(found.info().isEncrypted()).as(file.key()).isEqualTo(entry.getValue() || hasKeyMeanwhile);
+                assertThat(found.info().isEncrypted()).as(file.key()).isTrue();
             }
             assertThat(bucket.put("new", random(1)).isEncrypted()).isTrue();
         }

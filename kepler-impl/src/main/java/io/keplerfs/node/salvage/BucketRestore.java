@@ -61,6 +61,7 @@ record BucketRestore(
         BucketSettings settings,
         boolean hasSettings,
         boolean appliesSettings,
+        boolean isDrill,
         Replacement replacement,
         InstantSource clock,
         Consumer<Result> listener,
@@ -74,12 +75,21 @@ record BucketRestore(
                 new RestorePlan.Backup(RestorePlan.Tool.REBUILD, name, known, false, false), appliesSettings);
         Iterable<Iterable<SalvagedVersion>> wanted = Iterables.filter(
                 files, versions -> Iterables.any(versions, version -> UserFiles.includes(version.info())));
-        if (plan.bringsEncryption()
+        Optional<String> key = plan.present().encryptionKey();
+        boolean lacksKey = key.isPresent()
                 && KeyProof.obstacleToEncrypt(bucket(), "trial").isPresent()
-                && Iterables.any(Iterables.concat(wanted), BucketRestore::needsEncryption)) {
+                && Iterables.any(Iterables.concat(wanted), BucketRestore::needsEncryption);
+        if (!lacksKey) {
+            restoreFiles(plan, wanted);
+        } else if (isDrill) {
             restoreBeforeEncryption(plan, wanted);
         } else {
-            restoreFiles(plan, wanted);
+            // A later run could not put the plain versions back between the others, so all of them wait.
+            String reason = "the bucket encrypts and has plain files, and the cluster lacks its key '" + key.get()
+                    + "'. Give the nodes that key, or a new one of that name if it is lost, and repeat the rebuild";
+            Iterables.concat(wanted)
+                    .forEach(version -> listener.accept(new Result(version.info(), Outcome.INCOMPLETE, reason)));
+            return;
         }
         for (String note : plan.lostNotes(destination.change(plan::afterFiles))) {
             losses.accept("the note " + note + " of the bucket " + name
@@ -94,7 +104,7 @@ record BucketRestore(
                 && !MirrorBookkeeping.includes(version.info().key());
     }
 
-    /** A cluster without the key, such as a drill, must still get the plain files. So its bucket encrypts only after them. */
+    /** A drill has no keys, and nobody else writes to it. So its bucket encrypts only after the plain files. */
     private void restoreBeforeEncryption(RestorePlan plan, Iterable<Iterable<SalvagedVersion>> files)
             throws IOException {
         String rule = plan.present().notes().getOrDefault(S3Notes.ENCRYPTION, "");

@@ -422,15 +422,16 @@ final class DirectorySalvage implements Salvage {
 
     @Override
     public void restoreInto(KeplerCluster cluster, Consumer<Result> listener) throws IOException {
-        restore(cluster, false, listener);
+        restore(cluster, false, false, listener);
     }
 
     @Override
     public void restoreWithSettingsInto(KeplerCluster cluster, Consumer<Result> listener) throws IOException {
-        restore(cluster, true, listener);
+        restore(cluster, true, false, listener);
     }
 
-    private void restore(KeplerCluster cluster, boolean appliesSettings, Consumer<Result> listener) throws IOException {
+    private void restore(KeplerCluster cluster, boolean appliesSettings, boolean isDrill, Consumer<Result> listener)
+            throws IOException {
         for (Map.Entry<String, BucketSettings> bucket : buckets.entrySet()) {
             String name = bucket.getKey();
             new BucketRestore(
@@ -439,6 +440,7 @@ final class DirectorySalvage implements Salvage {
                             fitToFiles(name, bucket.getValue()),
                             !withoutRecord.contains(name),
                             appliesSettings,
+                            isDrill,
                             readsSetAside ? Replacement.ifLossless(this::wasBuiltOn) : Replacement.NEVER,
                             InstantSource.system(),
                             listener,
@@ -478,7 +480,7 @@ final class DirectorySalvage implements Salvage {
             }
         }
         try (KeplerNode node = RestoreDrill.start(target)) {
-            restoreInto(node.cluster(), listener);
+            restore(node.cluster(), false, true, listener);
         }
     }
 

@@ -27,6 +27,7 @@ public final class SimulatedSalvage {
                         bucket.settings(),
                         true,
                         appliesSettings,
+                        false,
                         Replacement.NEVER,
                         clock,
                         listener,
