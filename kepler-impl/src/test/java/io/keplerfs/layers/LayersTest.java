@@ -80,6 +80,7 @@ class LayersTest {
                     "BallotWindow ChangeFunction ChangeResult HybridClock ListResult ReadResult RegisterValue SeenWrites Summary"
                             + " WriteFateResult"),
             entry("cluster.view.policy", "Autopilot Candidacy DiskRules"),
+            entry("cluster.view.release", "LevelStatus Release"),
             entry("cluster.repair.audit", "ManifestAudit PeriodicWalk Scrub VersionChunks"),
             entry("cluster.repair.compare", "AntiEntropy"),
             entry("cluster.repair.context", "RegisterPage RepairContext RetentionTimes UploadNeedCheck"),

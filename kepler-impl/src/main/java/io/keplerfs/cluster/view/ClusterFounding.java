@@ -2,6 +2,7 @@ package io.keplerfs.cluster.view;
 
 import io.keplerfs.base.async.Loop;
 import io.keplerfs.base.wire.FormatLevel;
+import io.keplerfs.cluster.view.release.Release;
 import io.keplerfs.spi.ClusterCard;
 import io.keplerfs.spi.MemberInfo;
 import io.keplerfs.spi.Membership;

@@ -5,6 +5,7 @@ import io.keplerfs.UnavailableException;
 import io.keplerfs.base.async.Futures;
 import io.keplerfs.base.async.Loop;
 import io.keplerfs.base.wire.FormatLevel;
+import io.keplerfs.cluster.view.release.LevelStatus;
 import io.keplerfs.spi.MemberInfo;
 import io.keplerfs.values.MemberState;
 import io.keplerfs.values.NodeId;

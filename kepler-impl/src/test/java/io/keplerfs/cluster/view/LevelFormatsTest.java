@@ -7,6 +7,7 @@ import io.keplerfs.base.wire.FormatLevel;
 import io.keplerfs.base.wire.MalformedMessageException;
 import io.keplerfs.base.wire.WireReader;
 import io.keplerfs.base.wire.WireWriter;
+import io.keplerfs.cluster.view.release.Release;
 import io.keplerfs.values.NodeAddress;
 import io.keplerfs.values.NodeId;
 import java.time.Duration;

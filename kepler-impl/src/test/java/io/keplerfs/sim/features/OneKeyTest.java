@@ -16,7 +16,7 @@ import io.keplerfs.base.async.CompletionFailures;
 import io.keplerfs.base.async.Futures;
 import io.keplerfs.base.async.Patience;
 import io.keplerfs.cluster.rpc.MessageKind;
-import io.keplerfs.cluster.view.Release;
+import io.keplerfs.cluster.view.release.Release;
 import io.keplerfs.sim.Patch;
 import io.keplerfs.sim.Seeds;
 import io.keplerfs.sim.whole.ClustersApart;

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.keplerfs.base.wire.FormatLevel;
 import io.keplerfs.cluster.rpc.MessageKind;
-import io.keplerfs.cluster.view.Release;
+import io.keplerfs.cluster.view.release.Release;
 import io.keplerfs.sim.whole.ClustersApart;
 import io.keplerfs.sim.whole.OldFormats;
 import io.keplerfs.sim.whole.WholeNode;

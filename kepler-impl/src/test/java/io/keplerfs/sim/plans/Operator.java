@@ -18,7 +18,7 @@ import io.keplerfs.admin.ClusterViews;
 import io.keplerfs.admin.MissingFiles;
 import io.keplerfs.admin.UpgradeStatus;
 import io.keplerfs.admin.ViewStatus;
-import io.keplerfs.cluster.view.Release;
+import io.keplerfs.cluster.view.release.Release;
 import io.keplerfs.sim.whole.DiskContent;
 import io.keplerfs.sim.whole.OldFormats;
 import io.keplerfs.sim.whole.WholeNode;

@@ -3,7 +3,7 @@ package io.keplerfs.sim.plans;
 import com.google.common.base.Throwables;
 import io.keplerfs.cluster.replication.Bandwidth;
 import io.keplerfs.cluster.view.Ownership;
-import io.keplerfs.cluster.view.Release;
+import io.keplerfs.cluster.view.release.Release;
 import io.keplerfs.sim.Seeds;
 import io.keplerfs.sim.whole.OldFormats;
 import io.keplerfs.sim.whole.TroubledStore;

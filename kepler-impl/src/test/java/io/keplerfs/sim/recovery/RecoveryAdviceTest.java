@@ -8,7 +8,7 @@ import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.read.ListAppender;
 import io.keplerfs.NodeHealth;
 import io.keplerfs.admin.ClusterAdmin;
-import io.keplerfs.cluster.view.Release;
+import io.keplerfs.cluster.view.release.Release;
 import io.keplerfs.sim.Patch;
 import io.keplerfs.sim.PatchedCode;
 import io.keplerfs.sim.plans.FaultInjector;

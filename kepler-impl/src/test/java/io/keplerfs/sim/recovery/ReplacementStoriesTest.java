@@ -13,7 +13,7 @@ import io.keplerfs.PutOptions;
 import io.keplerfs.UnavailableException;
 import io.keplerfs.admin.ClusterAdmin;
 import io.keplerfs.base.wire.FormatLevel;
-import io.keplerfs.cluster.view.Release;
+import io.keplerfs.cluster.view.release.Release;
 import io.keplerfs.sim.whole.ClustersApart;
 import io.keplerfs.sim.whole.OldFormats;
 import io.keplerfs.sim.whole.WholeNode;

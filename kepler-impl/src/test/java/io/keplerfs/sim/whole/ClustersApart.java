@@ -8,7 +8,7 @@ import io.keplerfs.ListOptions;
 import io.keplerfs.NotFoundException;
 import io.keplerfs.base.async.CompletionFailures;
 import io.keplerfs.cluster.view.Ownership;
-import io.keplerfs.cluster.view.Release;
+import io.keplerfs.cluster.view.release.Release;
 import io.keplerfs.sim.SimLoop;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;

@@ -2,7 +2,7 @@ package io.keplerfs.sim.whole;
 
 import io.keplerfs.base.wire.WireWriter;
 import io.keplerfs.cluster.register.value.RegisterValue;
-import io.keplerfs.cluster.view.Release;
+import io.keplerfs.cluster.view.release.Release;
 import io.keplerfs.files.format.BucketRecord;
 import io.keplerfs.spi.RegisterKey;
 import io.keplerfs.spi.RegisterRow;

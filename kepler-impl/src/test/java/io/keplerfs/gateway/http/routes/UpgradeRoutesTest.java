@@ -8,7 +8,7 @@ import io.keplerfs.admin.ClusterAdmin;
 import io.keplerfs.admin.ClusterUpgrade;
 import io.keplerfs.admin.UpgradeStatus;
 import io.keplerfs.base.wire.FormatLevel;
-import io.keplerfs.cluster.view.Release;
+import io.keplerfs.cluster.view.release.Release;
 import io.keplerfs.gateway.http.RealGateways;
 import io.keplerfs.json.ClusterJson;
 import java.util.Optional;

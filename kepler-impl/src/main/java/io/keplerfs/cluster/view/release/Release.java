@@ -1,4 +1,4 @@
-package io.keplerfs.cluster.view;
+package io.keplerfs.cluster.view.release;
 
 import io.keplerfs.base.wire.FormatLevel;
 import io.keplerfs.text.ReleaseName;
@@ -32,12 +32,12 @@ public record Release(String name, int oldestLevel, int newestLevel) {
     }
 
     /** Whether this release is too old to work beside the other one at any level. */
-    boolean isTooOldFor(Release other) {
+    public boolean isTooOldFor(Release other) {
         return newestLevel < other.oldestLevel || (BEFORE_THE_LAST.matcher(name).matches() && !equals(other));
     }
 
     /** Tells an operator why this release cannot work at a level, and what to do. */
-    String advice(int level) {
+    public String advice(int level) {
         return "release " + this
                 + (level > newestLevel
                         ? ". Update it to a release that knows level " + level

@@ -1,4 +1,4 @@
-package io.keplerfs.cluster.view;
+package io.keplerfs.cluster.view.release;
 
 import io.keplerfs.values.NodeId;
 import java.time.Duration;
