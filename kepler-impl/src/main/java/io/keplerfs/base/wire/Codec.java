@@ -1,14 +1,10 @@
 package io.keplerfs.base.wire;
 
 import com.google.common.collect.Maps;
-import com.google.common.io.CharStreams;
 import com.google.gson.JsonElement;
 import com.google.gson.JsonObject;
-import com.google.gson.stream.JsonWriter;
 import io.keplerfs.values.NodeId;
 import io.keplerfs.values.VersionId;
-import java.io.IOException;
-import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
 import java.time.Instant;
 import java.util.List;
@@ -20,8 +16,8 @@ import java.util.function.Function;
 
 /** Writes and reads the JSON of one type. Writing builds no tree, because a page has a thousand files. Immutable. */
 public final class Codec<T> {
-    public static final Codec<String> TEXT = new Codec<>(JsonWriter::value, JsonElement::getAsString);
-    public static final Codec<Boolean> BOOLEAN = new Codec<>(JsonWriter::value, JsonElement::getAsBoolean);
+    public static final Codec<String> TEXT = new Codec<>(JsonOutput::value, JsonElement::getAsString);
+    public static final Codec<Boolean> BOOLEAN = new Codec<>(JsonOutput::value, JsonElement::getAsBoolean);
     public static final Codec<Integer> INT =
             new Codec<>((out, number) -> out.value(number.longValue()), JsonElement::getAsInt);
     public static final Codec<Long> LONG =
@@ -39,7 +35,7 @@ public final class Codec<T> {
 
     /** Writes one value. */
     public interface Writer<T> {
-        void write(JsonWriter out, T value) throws IOException;
+        void write(JsonOutput out, T value);
     }
 
     public Codec(Writer<T> writer, Function<JsonElement, T> reader) {
@@ -110,17 +106,12 @@ public final class Codec<T> {
 
     /** As {@link #write(Object)}, in UTF-8. */
     public byte[] bytes(T value) {
-        return (json(value) + "\n").getBytes(StandardCharsets.UTF_8);
+        return bytes(value, new JsonOutput(false));
     }
 
-    private String json(T value) {
-        StringBuilder text = new StringBuilder();
-        try {
-            writer.write(new JsonWriter(CharStreams.asWriter(text)), value);
-        } catch (IOException impossible) {
-            throw new UncheckedIOException(impossible);
-        }
-        return text.toString();
+    private byte[] bytes(T value, JsonOutput out) {
+        writer.write(out, value);
+        return out.toLine();
     }
 
     /** As {@link #write(Object)}, without the line feed. */
@@ -139,7 +130,8 @@ public final class Codec<T> {
 
     /** Returns the JSON of an object, for a caller that adds fields. */
     public JsonObject tree(T value) {
-        return JsonTrees.parse(json(value)).getAsJsonObject();
+        return JsonTrees.parse(new String(bytes(value, new JsonOutput(true)), StandardCharsets.UTF_8))
+                .getAsJsonObject();
     }
 
     /** Ignores unknown fields, so that gateways can be newer. Throws a RuntimeException for a missing or malformed one. */
@@ -147,15 +139,11 @@ public final class Codec<T> {
         return reader.apply(json);
     }
 
-    void write(JsonWriter out, String name, T value) {
-        try {
-            writer.write(out.name(name), value);
-        } catch (IOException impossible) {
-            throw new UncheckedIOException(impossible);
-        }
+    void write(JsonOutput out, String name, T value) {
+        writer.write(out.name(name), value);
     }
 
-    private static void writePairs(JsonWriter out, Map<String, String> pairs) throws IOException {
+    private static void writePairs(JsonOutput out, Map<String, String> pairs) {
         out.beginObject();
         for (Map.Entry<String, String> pair : pairs.entrySet()) {
             out.name(pair.getKey()).value(pair.getValue());

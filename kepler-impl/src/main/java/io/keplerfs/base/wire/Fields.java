@@ -1,7 +1,6 @@
 package io.keplerfs.base.wire;
 
 import com.google.gson.JsonObject;
-import com.google.gson.stream.JsonWriter;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.function.Function;
@@ -39,7 +38,7 @@ public interface Fields<T> {
         }
     }
 
-    record Writing<T>(JsonWriter out, T value) implements Fields<T> {
+    record Writing<T>(JsonOutput out, T value) implements Fields<T> {
         @Override
         public <V> V field(String name, Function<T, V> getter, Codec<V> codec) {
             V part = getter.apply(value);

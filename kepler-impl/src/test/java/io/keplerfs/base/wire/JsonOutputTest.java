@@ -11,7 +11,7 @@ import java.util.Map;
 import org.junit.jupiter.api.Test;
 
 /** Stored JSON is compared and hashed, so its bytes must stay those that Gson wrote. */
-class CodecTextTest {
+class JsonOutputTest {
     @Test
     void everyCharacterIsWrittenAsGsonWritesIt() {
         List<String> texts = new ArrayList<>(List.of("", "\n\"é😀\\"));
@@ -33,5 +33,15 @@ class CodecTextTest {
 
         assertThat(Codec.PAIRS.tree(Map.of("prefix", cut)).get("prefix").getAsString())
                 .isEqualTo(cut);
+    }
+
+    @Test
+    void punctuationFitsWhereverTheBufferEnds() {
+        for (int length = 0; length < 1100; length++) {
+            String name = "n".repeat(length);
+
+            assertThat(Codec.PAIRS.list().text(List.of(Map.of(), Map.of(name, ""), Map.of("é", name))))
+                    .isEqualTo("[{},{\"" + name + "\":\"\"},{\"é\":\"" + name + "\"}]");
+        }
     }
 }
