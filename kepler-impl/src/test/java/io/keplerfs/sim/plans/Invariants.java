@@ -274,6 +274,7 @@ public final class Invariants {
                 && run.owners().stream()
                         .allMatch(node -> node.ownership() != null
                                 && !node.isPaused()
+                                && living.stream().noneMatch(node::knowsToHaveForgotten)
                                 && newest.apply(node)
                                         .filter(Invariants::isSettled)
                                         .isPresent()

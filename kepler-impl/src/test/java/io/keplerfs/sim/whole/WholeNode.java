@@ -19,6 +19,7 @@ import io.keplerfs.cluster.view.policy.Autopilot;
 import io.keplerfs.cluster.view.release.Release;
 import io.keplerfs.files.context.NodeContext;
 import io.keplerfs.files.context.TestCalls;
+import io.keplerfs.node.NodeInternals;
 import io.keplerfs.node.NodeParts;
 import io.keplerfs.node.backup.NodeTargets;
 import io.keplerfs.node.discovery.Discovery;
@@ -146,6 +147,11 @@ public class WholeNode {
 
     public NodeId machine() {
         return FaultyNetwork.machineAt("host" + number);
+    }
+
+    /** Whether this node has noticed that a node, perhaps itself, was put back and has yet to heal. */
+    public boolean knowsToHaveForgotten(NodeId node) {
+        return parts != null && new NodeInternals(parts).context().rpc().hasForgotten(node);
     }
 
     public boolean isTwin() {
