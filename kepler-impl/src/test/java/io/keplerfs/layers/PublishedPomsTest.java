@@ -35,7 +35,7 @@ class PublishedPomsTest {
     @Test
     void theImplementationBringsOnlyWhatEveryNodeNeeds() throws Exception {
         assertThat(values("kepler-impl", PASSED_ON))
-                .containsExactlyInAnyOrder("kepler-api", "gson", "guava", "sqlite-jdbc", "slf4j-api");
+                .containsExactlyInAnyOrder("kepler-api", "gson", "guava", "okhttp-jvm", "sqlite-jdbc", "slf4j-api");
     }
 
     @ParameterizedTest

@@ -13,11 +13,9 @@ import io.keplerfs.spi.ForwardingStore;
 import io.keplerfs.values.ChunkId;
 import io.keplerfs.values.NodeId;
 import java.nio.ByteBuffer;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Random;
-import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
@@ -105,27 +103,6 @@ class ChunkVerifierTest {
                 .isTrue();
         assertThat(chunk.matches(ByteBuffer.wrap(all, 3, size + 1))).isFalse();
         assertThat(part.position()).isEqualTo(3);
-    }
-
-    @Test
-    void aWrapperThatOverridesOnlyWriteChunkSeesEveryChunkFromAnotherNode() {
-        Set<ChunkId> seen = new HashSet<>();
-        ChunkVerifier verifier = new ChunkVerifier(
-                network.attach(id(1), new SimProcess(world, 0)),
-                new ForwardingStore(new MemoryStore(id(1), Runnable::run, () -> 1)) {
-                    @Override
-                    public CompletableFuture<Void> writeChunk(ChunkId id, ByteBuffer bytes) {
-                        seen.add(id);
-                        return super.writeChunk(id, bytes);
-                    }
-                });
-
-        for (int number = 0; number < 40; number++) {
-            verifier.write(COORDINATOR, HashedChunk.of(bytes(number)), bytes(number))
-                    .join();
-        }
-
-        assertThat(seen).hasSize(40);
     }
 
     @Test

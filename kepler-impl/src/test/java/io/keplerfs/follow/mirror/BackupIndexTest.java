@@ -36,7 +36,6 @@ import io.keplerfs.follow.targets.KeyRefusedException;
 import io.keplerfs.follow.targets.OperatorNeededException;
 import io.keplerfs.values.VersionId;
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
@@ -124,16 +123,6 @@ class BackupIndexTest {
         Instant now = Instant.now();
         TwoSites.awaitLaterThan(now);
         return now;
-    }
-
-    /** Its claim promised no index. */
-    private void claimAsLevelTwoDid() throws IOException {
-        FileInfo claim = two.copies.find(SiteKeys.CLAIM).orElseThrow();
-        String json = new String(two.copies.get(SiteKeys.CLAIM), StandardCharsets.UTF_8);
-        two.copies.put(
-                SiteKeys.CLAIM,
-                json.replaceFirst(",\"indexSince\":\\d+", "").getBytes(StandardCharsets.UTF_8),
-                PutOptions.defaults().withNotes(claim.notes()));
     }
 
     private List<String> indexObjects() {
@@ -487,7 +476,7 @@ class BackupIndexTest {
         for (String object : indexObjects()) {
             two.copies.delete(object);
         }
-        claimAsLevelTwoDid();
+        two.promiseNoIndex();
         assertThat(restore()).isEqualTo(new Report(Map.of(RESTORED, 2L), 2, Optional.empty(), Map.of(), List.of()));
         assertThat(two.restore(newName(), CURRENT.withMaxAge(Duration.ofDays(1)))
                         .isClean())
@@ -508,7 +497,7 @@ class BackupIndexTest {
     @Test
     void anIndexThatAClusterOfLevelTwoHasLeftBehindDoesNotCount() throws IOException {
         write("a", "b");
-        claimAsLevelTwoDid();
+        two.promiseNoIndex();
         two.copies.delete("a");
 
         assertThat(restore()).isEqualTo(new Report(Map.of(RESTORED, 1L), 1, Optional.empty(), Map.of(), List.of()));

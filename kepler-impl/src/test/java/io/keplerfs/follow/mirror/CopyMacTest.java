@@ -38,7 +38,6 @@ import io.keplerfs.base.encryption.WrappingKeys;
 import io.keplerfs.follow.s3.S3Site;
 import io.keplerfs.follow.targets.TargetLink;
 import io.keplerfs.nio.Intercepted;
-import io.keplerfs.restore.RestorePlan;
 import io.keplerfs.text.S3Notes;
 import io.keplerfs.values.Target;
 import io.keplerfs.values.VersionId;
@@ -71,10 +70,12 @@ class CopyMacTest {
 
     private volatile List<SecretKey> keys = List.of(key(1));
     private volatile List<SecretKey> keysOfTarget = List.of(key(1));
+    private volatile boolean hasSecondKey;
 
     private final KeplerNode node = KeplerNode.start(inMemory("a")
             .httpPort(0)
-            .encryptionKeys(() -> Map.of("default", keys))
+            .encryptionKeys(
+                    () -> hasSecondKey ? Map.of("default", keys, "lost", List.of(key(9))) : Map.of("default", keys))
             .build());
     private final TwoSites two = new TwoSites(node.cluster());
 
@@ -149,6 +150,7 @@ class CopyMacTest {
                 change.apply(new Origin(sent.fingerprint(), sha256, sent.writtenAt(), sent.mark(), sent.seal()));
         Notes notes = copy.description().notes().with(CopyNotes.ORIGIN, forged.toText());
         replace(two.copies, key, copy.description().withNotes(notes), bytes);
+        two.promiseNoIndex();
     }
 
     @Test
@@ -321,12 +323,12 @@ class CopyMacTest {
     @Test
     void verifyFailsForAPlainCopyThatARestoreCouldNotEncrypt() throws IOException {
         BucketSettings lacksKey = BucketSettings.DEFAULTS.withEncryption("lost");
-        // Only a bucket that is being restored can get a key that no node has.
-        BucketSettings restoring = BucketSettings.DEFAULTS.withNote(RestorePlan.RESTORING, "");
-        Bucket plain = two.cluster.bucket(
-                two.cluster.createBucket(newName(), restoring).name());
+        Bucket plain = two.cluster.createBucket(newName());
         plain.put("a", new byte[1]);
+        hasSecondKey = true;
         two.cluster.changeBucket(plain.name(), settings -> lacksKey);
+        hasSecondKey = false;
+        ClusterAdmin.of(node.cluster()).dataKeys().rewrap(progress -> {});
         MirrorDelivery mirror = two.begin(plain, MirrorOptions.defaults(), two.site, 1);
         deliver(mirror, "a");
         mirror.afterChanges(true, false);

@@ -9,6 +9,7 @@ import io.keplerfs.FileInfo;
 import io.keplerfs.FileSnapshot;
 import io.keplerfs.KeplerCluster;
 import io.keplerfs.KeplerException;
+import io.keplerfs.PutOptions;
 import io.keplerfs.admin.MirrorCopy;
 import io.keplerfs.admin.MirrorOptions;
 import io.keplerfs.base.encryption.WrappingKeys;
@@ -23,6 +24,7 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Proxy;
+import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -150,6 +152,16 @@ final class TwoSites {
         deliver(mirror, keys);
         mirror.afterChanges(true, false);
         return mirror;
+    }
+
+    /** Rewrites the claim as level 2 had it, or as a forger would, so that readers ignore the index. */
+    void promiseNoIndex() throws IOException {
+        FileInfo claim = copies.find(SiteKeys.CLAIM).orElseThrow();
+        String json = new String(copies.get(SiteKeys.CLAIM), StandardCharsets.UTF_8);
+        copies.put(
+                SiteKeys.CLAIM,
+                json.replaceFirst(",\"indexSince\":\\d+", "").getBytes(StandardCharsets.UTF_8),
+                PutOptions.defaults().withNotes(claim.notes()));
     }
 
     MirrorCopy copyOf(String bucket) {
