@@ -261,6 +261,29 @@ class FoundingTest {
         assertThat(one.views.ownership().orElseThrow().newest().level()).isEqualTo(ofSeed);
     }
 
+    /** The cluster could be too old, and one of level 1 would let the node in. */
+    @Test
+    void aNodeNeitherJoinsNorFoundsWhileTheClusterThatGreetsItHasNotToldItsRelease() {
+        SimLoop loop = new SimLoop(1);
+        SimNetwork network = new SimNetwork(loop, Weather.FINE);
+        ClusterFounding.Rules alone =
+                new ClusterFounding.Rules(List.of(), List::of, 0, Duration.ZERO, Optional.empty());
+        Founder member = new Founder(loop, network, 1, alone);
+        loop.runUntil(() -> false, Duration.ofSeconds(5));
+        Founder empty = new Founder(loop, network, 2, alone);
+        network.cut(empty.info.id(), member.info.id());
+
+        empty.founding.met(member.info, member.founding.card());
+        loop.runUntil(() -> false, Duration.ofSeconds(10));
+
+        assertThat(empty.views.clusterId()).isEmpty();
+        assertThat(empty.founding.progress()).contains("TRANSFER_PORT");
+        network.heal();
+        empty.founding.met(member.info, member.founding.card());
+        loop.runUntil(() -> false, Duration.ofSeconds(1));
+        assertThat(empty.views.clusterId()).isEqualTo(member.views.clusterId());
+    }
+
     /** The greetings of the old node arrive, but for some seconds no call reaches it. */
     @ParameterizedTest
     @CsvSource({"10, SIX", "60, SEVEN"})

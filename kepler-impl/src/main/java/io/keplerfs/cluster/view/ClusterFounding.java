@@ -127,6 +127,9 @@ public final class ClusterFounding implements ClusterEntry {
     /** Why this node has not joined the last cluster that it met, if that is too old. */
     private Optional<String> olderCluster = Optional.empty();
 
+    /** When a member of a cluster that this node would join last failed to tell its release. */
+    private OptionalLong unansweredNanos = OptionalLong.empty();
+
     private volatile boolean hasData;
     private volatile String progress = "";
     /** The member at which this node has met its cluster. Null if it founded the cluster, or has restarted since. */
@@ -183,6 +186,9 @@ public final class ClusterFounding implements ClusterEntry {
         Optional<UUID> joining = views.clusterId();
         if (joining.isEmpty() && olderCluster.isPresent()) {
             abstain(olderCluster.get());
+        } else if (joining.isEmpty() && awaitsAnswer()) {
+            abstain("waiting for the cluster that this node has met to tell its release. "
+                    + "Check that this node can reach the TRANSFER_PORT of its members");
         } else if (joining.isEmpty()) {
             if (askedToJoin.isEmpty()) {
                 elect();
@@ -195,6 +201,11 @@ public final class ClusterFounding implements ClusterEntry {
                 }
             });
         }
+    }
+
+    /** The next greeting repeats the question. Without one, that cluster is gone. */
+    private boolean awaitsAnswer() {
+        return unansweredNanos.stream().anyMatch(since -> loop.nanoTime() - since < VIEW_WITHIN.toNanos());
     }
 
     /** Looks for another cluster. As long as a member confirms this one, other new nodes must not found a second one. */
@@ -452,6 +463,8 @@ public final class ClusterFounding implements ClusterEntry {
                 Optional<String> older = views.releases().behind(other.id()).map(LevelLift::withWays);
                 if (older.isPresent()) {
                     stayOut(older.get());
+                } else if (release == null || release.isEmpty()) {
+                    unansweredNanos = OptionalLong.of(loop.nanoTime());
                 } else if (wouldJoin(theirId, other, theirs)) {
                     join(theirId, other, theirs);
                 }
@@ -515,6 +528,7 @@ public final class ClusterFounding implements ClusterEntry {
         change(Optional.of(theirId), () -> {
             metAt = other.id();
             olderCluster = Optional.empty();
+            unansweredNanos = OptionalLong.empty();
             // A node without data does not tell whether its cluster has any.
             isChoiceLasting = !isEmpty(theirs) || !other.ownsData();
             log.info("joining cluster {}, met at {}", theirId, other.label());
