@@ -56,6 +56,11 @@ public final class TargetConnections {
     /** OkHttp repeats a request after a 503 with {@code Retry-After: 0} even if its retries are off. It gets the header under this name. */
     private static final String HIDDEN_RETRY_AFTER = "Hidden-Retry-After";
 
+    /** OkHttp's own list lacks cipher suites that the JDK's security policy allows, and that some receivers need. */
+    private static final ConnectionSpec TLS_OF_THE_JDK = new ConnectionSpec.Builder(ConnectionSpec.MODERN_TLS)
+            .allEnabledCipherSuites()
+            .build();
+
     private final Target target;
     private final OkHttpClient http;
 
@@ -77,6 +82,7 @@ public final class TargetConnections {
                 .addNetworkInterceptor(TargetConnections::hideRetryAfter);
         if (Authorities.areNeeded(List.of(target.url()), target.caFile())) {
             TargetTrust.configure(builder, target);
+            builder.connectionSpecs(List.of(TLS_OF_THE_JDK, ConnectionSpec.CLEARTEXT));
         } else {
             builder.connectionSpecs(List.of(ConnectionSpec.CLEARTEXT));
         }

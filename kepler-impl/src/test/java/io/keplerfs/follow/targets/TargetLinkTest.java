@@ -20,6 +20,7 @@ import java.io.InputStream;
 import java.net.URI;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
@@ -65,6 +66,30 @@ class TargetLinkTest {
             assertThatThrownBy(() -> statusOf(target)).isInstanceOf(IOException.class);
             assertThat(statusOf(target.withCaFile(tls.authorities().orElseThrow())))
                     .isEqualTo(200);
+        }
+    }
+
+    @Test
+    void itOffersEveryCipherSuiteThatTheJdkAllows(@TempDir Path directory) throws Exception {
+        TlsFiles tls = new OpenSsl(directory).issue("IP:127.0.0.1");
+        List<String> command =
+                new ArrayList<>(List.of("openssl", "s_server", "-www", "-accept", "127.0.0.1:0", "-tls1_2"));
+        command.addAll(List.of("-cipher", "ECDHE-RSA-AES256-SHA384:ECDHE-ECDSA-AES256-SHA384"));
+        command.addAll(
+                List.of("-cert", tls.certificate().toString(), "-key", tls.key().toString()));
+        Process server = new ProcessBuilder(command).redirectErrorStream(true).start();
+        try {
+            String accept = server.inputReader()
+                    .lines()
+                    .filter(line -> line.startsWith("ACCEPT "))
+                    .findFirst()
+                    .orElseThrow();
+            Target target = Target.webhook("hook", "https://" + accept.substring("ACCEPT ".length()), "secret");
+
+            assertThat(statusOf(target.withCaFile(tls.authorities().orElseThrow())))
+                    .isEqualTo(200);
+        } finally {
+            server.destroyForcibly().waitFor();
         }
     }
 
