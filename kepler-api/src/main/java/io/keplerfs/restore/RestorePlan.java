@@ -31,7 +31,7 @@ import java.util.stream.Stream;
  */
 public final class RestorePlan {
     /** A bucket has this empty note from the first step of a restore that sets it up until the last, so that a repetition can complete it. */
-    public static final String RESTORING = "kepler.restoring";
+    public static final String RESTORING = S3Notes.RESTORING;
 
     /** The value of {@link #RESTORING} after a restore that has set all settings, and lacks files. A repetition only adds those. */
     private static final String ONLY_FILES = "files";
@@ -152,7 +152,7 @@ public final class RestorePlan {
 
     /** What a new bucket begins with. A drill must not open a second time what the owner of the original may have closed. */
     private BucketSettings fresh() {
-        BucketSettings fresh = only(wanted, wanted, note -> !ExpiryNote.hasRules(note));
+        BucketSettings fresh = only(wanted, wanted, note -> !comesLast(note));
         return backup.hasOriginal ? withAcl(fresh, acl -> CopyAccess.withoutNewGrants(acl, Optional.empty())) : fresh;
     }
 
@@ -172,7 +172,7 @@ public final class RestorePlan {
                         .allMatch(OF_CREATION::contains);
     }
 
-    /** The settings of the destination while the files are written. Rules come later, because they would expire what is yet to be replaced. */
+    /** The settings of the destination while the files are written. Some {@linkplain #comesLast come later}. */
     public BucketSettings beforeFiles(BucketSettings now) {
         BucketSettings next = now;
         if (isNew) {
@@ -180,8 +180,7 @@ public final class RestorePlan {
             next = backup.tool == Tool.RESTORE ? next : next.withNote(RESTORING, "");
         }
         if (appliesSettings && backup.tool != Tool.RESTORE) {
-            Predicate<String> stays =
-                    note -> ExpiryNote.hasRules(note) || (hasOtherName && note.equals(S3Notes.POLICY));
+            Predicate<String> stays = note -> comesLast(note) || (hasOtherName && note.equals(S3Notes.POLICY));
             next = keepingEncryption(now, withNotes(wanted, withVersioning(wanted, next), stays.negate()));
         }
         return backup.tool == Tool.MIRROR_RESTORE && hasOtherName ? next.withNote(RESTORED_FROM, backup.bucket) : next;
@@ -190,7 +189,7 @@ public final class RestorePlan {
     /** A backup has only the latest rules, and one of them may have deleted what a restore to a time has brought back. */
     public BucketSettings afterFiles(BucketSettings now) {
         boolean setsRules = (isNew || appliesSettings) && !backup.isPast;
-        return withNotes(wanted, now.withoutNote(RESTORING), note -> setsRules && ExpiryNote.hasRules(note));
+        return withNotes(wanted, now.withoutNote(RESTORING), note -> setsRules && comesLast(note));
     }
 
     /** As {@link #afterFiles}, if files are still to come. A lost bucket stays restoring, so that these get their ACLs too. */
@@ -295,15 +294,15 @@ public final class RestorePlan {
 
     /** Gives the notes of a file that is written now the default retention of the destination, unless they have a retention. */
     public Notes withRetention(Notes file, Instant now) {
-        return keepsVersionsAsTheyWere(S3Notes.LOCK) ? file : provider.withDefaultRetention(present, file, now);
+        return provider.withDefaultRetention(present, file, now);
     }
 
     /**
-     * Whether the restored files are exempt from this setting. A rebuild exempts them from a setting that it has copied from the old
-     * bucket, because that setting may be newer than the files. A setting that the destination had before applies to every file.
+     * Whether a setting waits until the files are written. Rules would expire what is yet to be replaced. A rebuild keeps the old holds,
+     * and the default retention of the old bucket may be newer than the files.
      */
-    private boolean keepsVersionsAsTheyWere(String note) {
-        return backup.tool == Tool.REBUILD && (isNew || !isEqual(found, present, note));
+    private boolean comesLast(String note) {
+        return ExpiryNote.hasRules(note) || (backup.tool == Tool.REBUILD && note.equals(S3Notes.LOCK));
     }
 
     /** The tag of an imported file. An MD5 in the clear would let anybody test guesses about an encrypted content. */

@@ -38,6 +38,9 @@ public final class S3Notes {
     /** A cluster writes this note by itself in each round of the lifecycle rules, so no copy of a bucket keeps it. */
     public static final String LIFECYCLE_ROUND = "s3.lifecycle-round";
 
+    /** A bucket has this note from the start of a restore to its end. */
+    public static final String RESTORING = "kepler.restoring";
+
     /** The notes that keep headers of an object byte for byte, by the names of the headers in lower case. */
     public static final Map<String, String> OF_HEADERS = Map.of(
             "cache-control", "s3.cache-control",

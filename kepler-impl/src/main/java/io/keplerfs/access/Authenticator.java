@@ -93,6 +93,19 @@ public final class Authenticator {
         return keys;
     }
 
+    /** The id of the user that a policy knows this caller as. Empty for a caller without a key. */
+    public Optional<String> userOf(Caller caller) {
+        if (!caller.hasKey()) {
+            return Optional.empty();
+        }
+        return Optional.of(
+                StoredKey.isId(caller.id())
+                        ? keys.find(caller.id())
+                                .map(stored -> stored.key().user().id())
+                                .orElse(caller.id())
+                        : Users.ROOT.id());
+    }
+
     /** The caller of a request without a valid key. */
     public Caller withoutKey() {
         return open ? Caller.ANONYMOUS : Caller.STRANGER;

@@ -1,6 +1,9 @@
 package io.keplerfs.access;
 
 import io.keplerfs.BucketInfo;
+import io.keplerfs.BucketSettings;
+import io.keplerfs.Consistency;
+import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 
@@ -14,6 +17,11 @@ public interface KnownBuckets {
     /** The same for a request that has just read a file of the bucket. It needs no further round trip. */
     default CompletableFuture<String> spaceAfterRead(String bucket) {
         return spaceOf(bucket);
+    }
+
+    /** Completes with all settings of a bucket, as new as a call with this consistency sees them. Fails if there is no such bucket. */
+    default CompletableFuture<BucketSettings> settingsOf(String bucket, Consistency consistency, Duration timeout) {
+        return CompletableFuture.completedFuture(BucketSettings.DEFAULTS);
     }
 
     /** The bucket as a member without data has last read it. It may have changed since, so it must decide no answer. */

@@ -25,6 +25,11 @@ public record AccessRequest(Optional<String> user, String action, String resourc
         default boolean isSettled(ConditionKey key) {
             return false;
         }
+
+        /** Whether the request may have values for this key that cannot be told. */
+        default boolean isUnknown(ConditionKey key) {
+            return false;
+        }
     }
 
     List<String> values(ConditionKey key) {

@@ -99,6 +99,17 @@ public final class Policy {
         }
     }
 
+    /** Whether a statement can deny the request for a resource that begins with that of the request. In doubt the answer is yes. */
+    public boolean mayDenyBelow(AccessRequest request) {
+        Evaluation evaluation = new Evaluation(request.user());
+        try {
+            return statements.stream()
+                    .anyMatch(statement -> !statement.allows() && statement.mayApplyBelow(request, evaluation));
+        } catch (Evaluation.TooMuchWorkException undecided) {
+            return true;
+        }
+    }
+
     /** Whether a statement allows this action to this user on any resource, under any condition. In doubt the answer is yes. */
     public boolean mayAllow(Optional<String> user, String action) {
         Evaluation evaluation = new Evaluation(user);

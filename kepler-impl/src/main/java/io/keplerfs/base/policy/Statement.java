@@ -40,8 +40,21 @@ record Statement(
                 && conditions.stream().allMatch(condition -> holds(condition, request, evaluation));
     }
 
-    /** A settled condition counts in favour of the caller. */
+    /** Whether the statement can apply to the request, for any resource that begins with that of the request. */
+    boolean mayApplyBelow(AccessRequest request, Evaluation evaluation) {
+        String start = request.resource();
+        return names(request.action(), evaluation)
+                && resources.includes(pattern -> resources.negated()
+                        ? pattern.matchesAllThatStartWith(start, evaluation)
+                        : pattern.canStartWith(start, evaluation))
+                && conditions.stream().allMatch(condition -> holds(condition, request, evaluation));
+    }
+
+    /** A settled condition counts in favour of the caller, and an unknown one against it. */
     private boolean holds(Condition condition, AccessRequest request, Evaluation evaluation) {
+        if (request.facts().isUnknown(condition.key())) {
+            return !allows;
+        }
         return request.facts().isSettled(condition.key()) ? allows : condition.holds(request, evaluation);
     }
 

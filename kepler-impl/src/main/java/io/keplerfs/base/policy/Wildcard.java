@@ -116,16 +116,32 @@ final class Wildcard {
         return symbol == character || symbol == ANY_CHARACTER;
     }
 
+    /** Whether the pattern matches every text with this start. In doubt the answer is no. */
+    boolean matchesAllThatStartWith(String start, Evaluation evaluation) {
+        return symbols.length > 0 && symbols[symbols.length - 1] == ANY_TEXT && matches(start, evaluation);
+    }
+
+    /** As {@link #canStartWith(String)}, for the caller of this evaluation. */
+    boolean canStartWith(String start, Evaluation evaluation) {
+        return namesUser
+                ? evaluation
+                        .user()
+                        .filter(user -> new Wildcard(withUser(user, evaluation)).canStartWith(start))
+                        .isPresent()
+                : canStartWith(start);
+    }
+
     boolean isSpelled(String pattern) {
         return Arrays.equals(symbols, of(pattern).symbols);
     }
 
     /** Whether the pattern can match a text with this start. In doubt the answer is yes. */
     boolean canStartWith(String start) {
-        for (int at = 0; at < start.length(); at++) {
+        int[] characters = start.codePoints().toArray();
+        for (int at = 0; at < characters.length; at++) {
             if (at < symbols.length && symbols[at] < 0) {
                 return true;
-            } else if (at == symbols.length || symbols[at] != start.charAt(at)) {
+            } else if (at == symbols.length || symbols[at] != characters[at]) {
                 return false;
             }
         }

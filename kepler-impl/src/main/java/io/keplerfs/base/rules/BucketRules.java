@@ -135,10 +135,10 @@ public final class BucketRules {
         }
     }
 
-    /** Gives the notes of a new version the default retention, unless they have a retention. */
+    /** Gives the notes of a new version the default retention, unless they have a retention that still runs. */
     public Notes withDefaultRetention(Notes ofVersion, Instant written) {
         Hold hold = ofVersion.hold();
-        return !allowsHolds || hold.mode() != Hold.Mode.NONE
+        return !allowsHolds || (hold.mode() != Hold.Mode.NONE && hold.until().isAfter(written))
                 ? ofVersion
                 : retention
                         .get()

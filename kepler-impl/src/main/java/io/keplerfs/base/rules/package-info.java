@@ -10,8 +10,7 @@
  *
  * <p>The rules are parsed below the gateway because copies, imports and restores need them too. {@code BucketSettings}
  * must read the encryption rule without {@code kepler-impl}, so the XML parser lies in {@code kepler-api}, which
- * therefore needs the module {@code java.xml}. Puts through the Java and HTTP APIs ignore the default retention,
- * because released programs rely on that.
+ * therefore needs the module {@code java.xml}.
  *
  * <p>When a writer changes part of a public object, keeping the public grant would let every writer publish any
  * content. Dropping it would close the file to its readers without a word. So the change is refused, unless the

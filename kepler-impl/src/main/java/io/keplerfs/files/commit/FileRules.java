@@ -9,6 +9,7 @@ import io.keplerfs.InvalidRequestException;
 import io.keplerfs.KeplerException;
 import io.keplerfs.NotFoundException;
 import io.keplerfs.Notes;
+import io.keplerfs.base.rules.BucketRules;
 import io.keplerfs.cluster.register.value.ChangeFunction;
 import io.keplerfs.cluster.register.value.RegisterValue;
 import io.keplerfs.files.context.ManifestCommitter;
@@ -17,12 +18,15 @@ import io.keplerfs.files.format.History;
 import io.keplerfs.files.format.HistoryPage;
 import io.keplerfs.files.format.Manifest;
 import io.keplerfs.files.format.NameRules;
+import io.keplerfs.files.format.OwnKeys;
 import io.keplerfs.files.format.StoredVersion;
 import io.keplerfs.files.format.WriteTime;
 import io.keplerfs.restore.StateDate;
 import io.keplerfs.spi.RegisterKey;
 import io.keplerfs.text.AttributeNotes;
+import io.keplerfs.text.MalformedXmlException;
 import io.keplerfs.text.MoveNote;
+import io.keplerfs.text.ReservedKeys;
 import io.keplerfs.text.S3Notes;
 import io.keplerfs.values.VersionId;
 import java.time.Instant;
@@ -122,6 +126,29 @@ public final class FileRules {
             return deliver(state, (FileChange.Delivery) change);
         } catch (KeplerException error) {
             return new Refusal(error);
+        }
+    }
+
+    /**
+     * Gives a new version the default retention of its bucket, unless it brings a retention that still runs. The node asks this before
+     * the commit, so that the caller learns the hold, and an owner that the write is forwarded to stores the same version.
+     *
+     * <p>A file system must be able to remove its leases, implicit directory markers and drafts, so these get none.
+     */
+    public static Manifest withDefaultRetention(RegisterKey key, Manifest written, BucketSettings bucket)
+            throws InvalidRequestException {
+        if (!bucket.holds()
+                || ReservedKeys.isDraft(key.key())
+                || (written.sizeBytes() == 0
+                        && OwnKeys.describesOwn(
+                                key.key(), written.contentType(), written.metadata(), written.notes()))) {
+            return written;
+        }
+        try {
+            Instant date = Instant.ofEpochMilli(written.written().dateMillis());
+            return written.withNotes(BucketRules.of(bucket).withDefaultRetention(written.notes(), date));
+        } catch (MalformedXmlException unknown) {
+            throw new InvalidRequestException(String.valueOf(unknown.getMessage()), unknown);
         }
     }
 

@@ -18,7 +18,6 @@ import io.keplerfs.base.wire.BucketNames;
 import io.keplerfs.cluster.register.Registers;
 import io.keplerfs.cluster.register.value.BallotWindow;
 import io.keplerfs.cluster.register.value.RegisterValue;
-import io.keplerfs.files.commit.CommitOutcome;
 import io.keplerfs.files.content.FileEncryption;
 import io.keplerfs.files.content.RunningUploads;
 import io.keplerfs.files.content.Upload;
@@ -201,15 +200,15 @@ public record ChunkedPut(
     private CompletableFuture<FileInfo> commitAtOwners(
             PutTarget put, VersionId version, Manifest manifest, UploadCommit commit, BallotWindow allowed) {
         // If the owners have changed, the chunks follow them after the commit, which may take any time.
-        Function<BallotWindow, CompletableFuture<CommitOutcome.Committed>> write = inTime -> committer
+        Function<BallotWindow, CompletableFuture<FileCommitter.Written>> write = inTime -> committer
                 .commit(put, version, manifest, allowed.and(inTime))
                 .thenApply(written -> {
                     put.call().deadline.suspend();
                     return written;
                 });
-        return commit.run(version, manifest, write, CommitOutcome.Committed::done)
-                .thenApply(written -> manifest.info(put.register(), version, written.versioned())
-                        .withReceipt(FileCommitter.receipt(put, written.done(), commit.upload())));
+        return commit.run(version, manifest, write, FileCommitter.Written::done)
+                .thenApply(written ->
+                        written.file().withReceipt(FileCommitter.receipt(put, written.done(), commit.upload())));
     }
 
     private CompletableFuture<FileInfo> commitHere(

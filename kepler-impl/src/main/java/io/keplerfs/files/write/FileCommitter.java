@@ -10,6 +10,7 @@ import io.keplerfs.FileInfo;
 import io.keplerfs.InvalidRequestException;
 import io.keplerfs.Receipt;
 import io.keplerfs.UnavailableException;
+import io.keplerfs.base.async.Futures;
 import io.keplerfs.base.async.Loop;
 import io.keplerfs.base.async.Patience;
 import io.keplerfs.cluster.register.Terms;
@@ -118,13 +119,22 @@ public record FileCommitter(
         });
     }
 
-    /** Commits a put at the owners, under one of these ballots. */
-    CompletableFuture<CommitOutcome.Committed> commit(
-            PutTarget put, VersionId version, Manifest manifest, BallotWindow ballots) {
+    /** A committed put. The description has the hold that the version has got, and no receipt yet. */
+    record Written(FileInfo file, ChangeResult.Done done) {}
+
+    /** Commits a put at the owners, under one of these ballots. Every put, copy, append and completed upload passes here. */
+    CompletableFuture<Written> commit(PutTarget put, VersionId version, Manifest sent, BallotWindow ballots) {
+        RegisterKey key = put.register();
         Terms terms = Terms.of(put.options(), ballots, put.call(), put.call().left());
         boolean hasOwnId = put.options().version().isPresent();
-        return commit(new CommitRequest(
-                put.register(), version, manifest, put.condition(), FileChange.Origin.of(put), hasOwnId, terms));
+        return Futures.start(() -> {
+            Manifest manifest = FileRules.withDefaultRetention(
+                    key, sent, buckets.known(key.bucket()).settings());
+            return commit(new CommitRequest(
+                            key, version, manifest, put.condition(), FileChange.Origin.of(put), hasOwnId, terms))
+                    .thenApply(committed ->
+                            new Written(manifest.info(key, version, committed.versioned()), committed.done()));
+        });
     }
 
     /** @param chunks null for a file that is stored within its manifest */

@@ -181,8 +181,7 @@ public record FilePut(
             }
             return committer
                     .commit(put, version, manifest, BallotWindow.ANY)
-                    .thenApply(written -> manifest.info(put.register(), version, written.versioned())
-                            .withReceipt(FileCommitter.receipt(put, written.done(), null)));
+                    .thenApply(written -> written.file().withReceipt(FileCommitter.receipt(put, written.done(), null)));
         });
     }
 

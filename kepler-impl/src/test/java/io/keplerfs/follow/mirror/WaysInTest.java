@@ -10,10 +10,14 @@ import static org.awaitility.Awaitility.await;
 
 import com.google.common.base.CaseFormat;
 import com.google.common.base.Throwables;
+import com.google.common.collect.Sets;
 import io.keplerfs.Bucket;
 import io.keplerfs.BucketSettings;
 import io.keplerfs.Change;
+import io.keplerfs.DeleteOptions;
 import io.keplerfs.FileInfo;
+import io.keplerfs.FileVersion;
+import io.keplerfs.ForbiddenException;
 import io.keplerfs.GetOptions;
 import io.keplerfs.Hold;
 import io.keplerfs.Notes;
@@ -28,10 +32,19 @@ import io.keplerfs.folder.FolderOptions;
 import io.keplerfs.folder.PastFolder;
 import io.keplerfs.follow.mirror.WaysIntoBuckets.Way;
 import io.keplerfs.gateway.s3.protocol.Operation;
+import io.keplerfs.nio.KeplerFileSystems;
+import io.keplerfs.text.ReservedKeys;
 import io.keplerfs.text.S3Notes;
 import java.io.IOException;
 import java.io.InputStream;
+import java.nio.ByteBuffer;
+import java.nio.channels.FileChannel;
+import java.nio.file.FileSystem;
+import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.nio.file.StandardOpenOption;
+import java.nio.file.attribute.FileTime;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
 import java.time.Duration;
@@ -42,6 +55,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.Callable;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
@@ -90,6 +104,7 @@ class WaysInTest {
         rules.put("versioning", way -> keepsOldVersion(way, VERSIONED, Hold.NONE));
         rules.put("default retention", WaysInTest::defaultRetention);
         rules.put("holds", way -> keepsOldVersion(way, VERSIONED.withHolds(), Hold.NONE.withLegal(true)));
+        rules.put("`Deny`", WaysInTest::denial);
         rules.put("quota", WaysInTest::quota);
         rules.put("digest", WaysInTest::digest);
         rules.put("compression", WaysInTest::compression);
@@ -113,6 +128,18 @@ class WaysInTest {
                 .map(operation -> CaseFormat.UPPER_UNDERSCORE.to(CaseFormat.UPPER_CAMEL, operation.name()));
         assertThat(Stream.concat(ofJava, ofS3))
                 .allSatisfy(write -> assertThat(names).anyMatch(name -> name.contains("`" + write + "`")));
+    }
+
+    @Test
+    void noWayPassesByAProtection() throws IOException {
+        List<List<String>> table = WaysTable.read("way in");
+
+        for (String protection : Sets.difference(rules().keySet(), Set.of("compression"))) {
+            assertThat(table)
+                    .as(protection)
+                    .extracting(row -> row.get(table.get(0).indexOf(protection)))
+                    .doesNotContain("no");
+        }
     }
 
     @TestFactory
@@ -203,6 +230,25 @@ class WaysInTest {
         }
         Hold hold = bucket.find(KEY).orElseThrow().notes().hold();
         return word(hold.mode() == Hold.Mode.COMPLIANCE && hold.until().isAfter(before.plus(Duration.ofDays(30))));
+    }
+
+    /** A policy is about the users of the ports. A member of the cluster is none of them. */
+    private static String denial(Way way) throws Exception {
+        if (way.name().equals("a member without data")) {
+            return "–";
+        }
+        Bucket bucket = newBucket(PLAIN);
+        String policy = """
+                {"Statement":{"Effect":"Deny","Principal":"*","Action":"s3:PutObject","Resource":"arn:aws:s3:::%s/%s"}}""";
+        ways.cluster.changeBucket(
+                bucket.name(), open -> open.withNote(S3Notes.POLICY, policy.formatted(bucket.name(), KEY)));
+        try {
+            ways.writeRemotely(way, bucket);
+        } catch (Exception refused) {
+            assertThat(Throwables.getStackTraceAsString(refused))
+                    .containsPattern("(denies|not allowed).* s3:PutObject");
+        }
+        return word(!bucket.exists(KEY));
     }
 
     private static String quota(Way way) throws Exception {
@@ -301,6 +347,50 @@ class WaysInTest {
 
         ways.put(ways.request("files", bucket, ""), ofByteArray(content), name, digestOf(name, content));
         assertThat(bucket.get(KEY)).isEqualTo(content);
+    }
+
+    @Test
+    void aWriterLearnsTheRetentionAndCannotAvoidItWithOneThatHasEnded() throws Exception {
+        Bucket bucket = newBucket(RETAINING.withNote("filler", "x".repeat(2000)));
+        Hold ended = Hold.NONE.withRetention(Hold.Mode.GOVERNANCE, Instant.EPOCH);
+        Hold own = Hold.NONE.withRetention(Hold.Mode.GOVERNANCE, Instant.parse("2099-01-01T00:00:00Z"));
+
+        FileInfo file = bucket.put(KEY, OLD, PutOptions.defaults().withNotes(Notes.NONE.withHold(ended)));
+
+        assertThat(file.notes()).isEqualTo(bucket.find(KEY).orElseThrow().notes());
+        assertThatThrownBy(() -> bucket.versions()
+                        .delete(KEY, file.version(), DeleteOptions.defaults().withHoldOverridden()))
+                .isInstanceOf(ForbiddenException.class);
+        assertThat(bucket.put(KEY, OLD, PutOptions.defaults().withNotes(Notes.NONE.withHold(own)))
+                        .notes()
+                        .hold())
+                .isEqualTo(own);
+    }
+
+    @Test
+    void aFileSystemWorksUnderADefaultRetentionAndItsOwnKeysGetNone() throws Exception {
+        Bucket bucket = newBucket(RETAINING);
+
+        try (FileSystem files = KeplerFileSystems.of(bucket)) {
+            Path first = Files.write(files.getPath("first"), OLD, StandardOpenOption.CREATE_NEW);
+            Files.write(first, OLD, StandardOpenOption.APPEND);
+            try (FileChannel channel = FileChannel.open(first, StandardOpenOption.WRITE)) {
+                channel.lock().release();
+                channel.write(ByteBuffer.wrap(new byte[] {'T'}), 0);
+            }
+            Files.setLastModifiedTime(first, FileTime.fromMillis(1000));
+            Path moved = Files.move(first, files.getPath("moved"), StandardCopyOption.ATOMIC_MOVE);
+            assertThat(Files.readString(moved)).isEqualTo("The old filethe old file");
+            Files.delete(moved);
+        }
+        bucket.put(ReservedKeys.DRAFTS + "a", OLD);
+
+        for (String prefix : List.of("", ReservedKeys.DIRECTORY)) {
+            assertThat(bucket.versions().list(prefix))
+                    .filteredOn(version -> !version.marker())
+                    .extracting(FileVersion::file)
+                    .allMatch(file -> file.notes().hold().equals(Hold.NONE) == ReservedKeys.isReserved(file.key()));
+        }
     }
 
     @Test

@@ -93,6 +93,9 @@ final class WaysIntoBuckets implements AutoCloseable {
     final KeplerCluster cluster;
     final S3Client anonymous;
 
+    /** The cluster that the tools call: the node itself, or its HTTP port. */
+    private KeplerCluster caller;
+
     private final Path home;
     private final KeplerNode node;
     private final KeplerNode withoutData;
@@ -115,6 +118,7 @@ final class WaysIntoBuckets implements AutoCloseable {
         withoutData = start(
                 KeplerOptions.inMemory("b", network).seeds("127.0.0.1:4000").ownsData(false));
         cluster = node.cluster();
+        caller = cluster;
         remote = KeplerCluster.connect(node.httpUri().orElseThrow().toString(), Credentials.root(SECRET));
         s3 = new S3Client(node.s3Uri().orElseThrow(), KEY_ID, KEY_SECRET);
         anonymous = s3.withKey("", "");
@@ -210,9 +214,19 @@ final class WaysIntoBuckets implements AutoCloseable {
                 call("`kepler mirror restore`", this::restoreBackup),
                 call(
                         "`kepler restore`",
-                        bucket -> PastFolder.of(cluster, ORIGIN, "", Instant.now())
+                        bucket -> PastFolder.of(caller, ORIGIN, "", Instant.now())
                                 .restoreInto(bucket.name(), FolderOptions.defaults())),
                 call("`kepler rebuild`", this::rebuild));
+    }
+
+    /** Lets a way call the node through its ports, as a program on another machine does. */
+    void writeRemotely(Way way, Bucket bucket) throws Exception {
+        caller = remote;
+        try {
+            way.write().into(remote.bucket(bucket.name()));
+        } finally {
+            caller = cluster;
+        }
     }
 
     private static Way call(String name, Call call) {
@@ -258,7 +272,7 @@ final class WaysIntoBuckets implements AutoCloseable {
         database.setURL("jdbc:h2:mem:" + bucket.name());
         try (Connection transaction = database.getConnection()) {
             KeplerOutbox.createTable(database);
-            try (KeplerOutbox outbox = KeplerOutbox.start(database, cluster)) {
+            try (KeplerOutbox outbox = KeplerOutbox.start(database, caller)) {
                 transaction.setAutoCommit(false);
                 outbox.put(transaction, bucket, KEY, stream());
                 transaction.commit();
@@ -337,12 +351,12 @@ final class WaysIntoBuckets implements AutoCloseable {
                         .withBucket(ORIGIN))
                 .withOverwrite(true)
                 .withResults(results::add)
-                .into(cluster, bucket.name());
+                .into(caller, bucket.name());
         requireOne(results, result -> result.outcome() != BucketImport.Outcome.FAILED);
     }
 
     private void mirrorInto(Bucket bucket) throws IOException {
-        Site site = new KeplerSite(cluster, bucket.name());
+        Site site = new KeplerSite(caller, bucket.name());
         backup.copyOf(ORIGIN, site).adopt(true, finding -> {});
         mirror(site);
     }
@@ -355,8 +369,10 @@ final class WaysIntoBuckets implements AutoCloseable {
     }
 
     private void restoreBackup(Bucket bucket) throws IOException {
-        backup.restore(bucket.name(), MirrorCopy.RestoreOptions.defaults().withOverwrite(true));
-        requireOne(backup.findings, finding -> finding.outcome() == MirrorCopy.Outcome.RESTORED);
+        List<MirrorCopy.Finding> findings = new CopyOnWriteArrayList<>();
+        new SiteCopy(caller, bucket.name(), backup.site, backup.link())
+                .restore(MirrorCopy.RestoreOptions.defaults().withOverwrite(true), findings::add);
+        requireOne(findings, finding -> finding.outcome() == MirrorCopy.Outcome.RESTORED);
     }
 
     /** A rebuild keeps the name of a bucket, so it gets a cluster in which that name means this bucket. */
@@ -367,7 +383,7 @@ final class WaysIntoBuckets implements AutoCloseable {
                         arguments[0] = bucket.name();
                     }
                     try {
-                        return method.invoke(cluster, arguments);
+                        return method.invoke(caller, arguments);
                     } catch (InvocationTargetException failed) {
                         throw failed.getCause();
                     }

@@ -2,7 +2,9 @@ package io.keplerfs.gateway.http;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.catchThrowable;
 
+import com.google.common.base.Throwables;
 import io.keplerfs.Bucket;
 import io.keplerfs.BucketSettings;
 import io.keplerfs.Credentials;
@@ -39,6 +41,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.zip.GZIPOutputStream;
 import okhttp3.Headers;
+import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
@@ -93,6 +96,9 @@ class WaysOutTest {
         }
         stored = packed.toByteArray();
         publish("plain", BucketSettings.DEFAULTS);
+        publish("denied", BucketSettings.DEFAULTS);
+        s3.put("denied?policy").body("""
+                {"Statement":{"Effect":"Deny","Principal":"*","Action":"s3:GetObject","Resource":"arn:aws:s3:::denied/page*"}}""").send().hasStatus(204);
         publish("encrypted", BucketSettings.DEFAULTS.withEncryption());
     }
 
@@ -149,7 +155,50 @@ class WaysOutTest {
         found.put("S3", cells(overS3(s3, name + "/" + KEY, s3.endpoint().getAuthority())));
         found.put("website", cells(overS3(s3.withKey("", ""), KEY, name + ".web.example")));
 
+        Map<String, String> denials = denials();
+        found.forEach((way, cells) -> cells.add(denials.get(way)));
+
+        assertThat(denials).doesNotContainValue("no");
         assertThat(found).containsExactlyInAnyOrderEntriesOf(manual());
+    }
+
+    /** A policy is about the users of the ports, so the ways of an application call the node remotely. */
+    private static Map<String, String> denials() throws IOException {
+        Map<String, String> cells = new LinkedHashMap<>(Map.of("Java", "–"));
+        try (KeplerCluster remote = KeplerCluster.connect(node.url(0), reader);
+                FileSystem files = KeplerFileSystems.of(remote.bucket("denied"))) {
+            Bucket bucket = remote.bucket("denied");
+            cells.put("remote client", isDenied(() -> bucket.get(KEY)));
+            cells.put("`Path`", isDenied(() -> Files.readAllBytes(files.getPath(KEY))));
+            cells.put("`HttpAnswer`", isDenied(() -> httpAnswer(bucket).send("GET")));
+            cells.put("Spring's `respond`", isDenied(() -> spring(bucket).send("GET")));
+        }
+        cells.put(
+                "HTTP API",
+                isDenied(http(node.url(0) + "/v1/files/denied/" + KEY, reader).send("GET")));
+        cells.put("signed link", isDenied(http(link("denied"), Credentials.NONE).send("GET")));
+        cells.put(
+                "web console",
+                isDenied(http(link("denied") + "&download=" + KEY, Credentials.NONE)
+                        .send("GET")));
+        cells.put(
+                "S3",
+                isDenied(overS3(s3, "denied/" + KEY, s3.endpoint().getAuthority())
+                        .send("GET")));
+        cells.put(
+                "website",
+                isDenied(overS3(s3.withKey("", ""), KEY, "denied.web.example").send("GET")));
+        return cells;
+    }
+
+    private static String isDenied(ThrowingCallable read) {
+        Throwable failure = catchThrowable(read);
+        return yesIf(
+                failure != null && Throwables.getStackTraceAsString(failure).contains("denies the user"));
+    }
+
+    private static String isDenied(Answer answer) {
+        return yesIf(answer.status() == 403);
     }
 
     /** Such a key sees no notes of S3. */
@@ -158,7 +207,8 @@ class WaysOutTest {
         try (KeplerCluster remote = KeplerCluster.connect(node.url(0), reader)) {
             assertThat(remote.bucket("plain").find(KEY).orElseThrow().notes().pairs())
                     .isEmpty();
-            assertThat(cells(httpAnswer(remote.bucket("plain")))).isEqualTo(manual().get("`HttpAnswer`"));
+            assertThat(cells(httpAnswer(remote.bucket("plain"))))
+                    .isEqualTo(manual().get("`HttpAnswer`").subList(0, 10));
         }
     }
 
@@ -196,7 +246,7 @@ class WaysOutTest {
         List<List<String>> rows = WaysTable.read("way out");
         assertThat(String.join(", ", rows.get(0)))
                 .isEqualTo("way out, content, size, ranges, conditions, type, `Content-Encoding`,"
-                        + " `Content-Disposition`, `Cache-Control`, CORS, sandbox");
+                        + " `Content-Disposition`, `Cache-Control`, CORS, sandbox, `Deny`");
         Map<String, List<String>> table = new LinkedHashMap<>();
         rows.stream().skip(1).forEach(row -> table.put(row.get(0), row.subList(1, row.size())));
         return table;

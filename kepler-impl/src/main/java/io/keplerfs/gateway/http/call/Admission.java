@@ -1,6 +1,12 @@
 package io.keplerfs.gateway.http.call;
 
 import com.google.common.base.Throwables;
+import io.keplerfs.BucketInfo;
+import io.keplerfs.BucketSettings;
+import io.keplerfs.Consistency;
+import io.keplerfs.Durability;
+import io.keplerfs.NotFoundException;
+import io.keplerfs.PutOptions;
 import io.keplerfs.UnavailableException;
 import io.keplerfs.access.AdminKey;
 import io.keplerfs.access.Authenticator;
@@ -9,6 +15,7 @@ import io.keplerfs.access.SignedLink;
 import io.keplerfs.access.UploadLink;
 import io.keplerfs.admin.Right;
 import io.keplerfs.admin.Rights;
+import io.keplerfs.base.async.Futures;
 import io.keplerfs.base.notes.ReservedNotes;
 import io.keplerfs.base.wire.BucketNames;
 import io.keplerfs.gateway.web.WebExchange;
@@ -18,16 +25,19 @@ import io.keplerfs.gateway.web.message.RequestText;
 import io.keplerfs.values.VersionId;
 import io.netty.handler.codec.http.HttpHeaderNames;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
+import java.util.concurrent.ConcurrentHashMap;
 
 /**
  * Decides whether a request may be served, before its body is read. Thread-safe, and never blocks.
  *
- * <p>It asks three questions: does a foreign web page send it, who is calling, and has that caller the {@link Permission} of the
- * route? The address of the caller proves nothing, because a proxy on this machine lends its address to anybody.
+ * <p>It asks four questions: does a foreign web page send it, who is calling, has that caller the {@link Permission} of the route,
+ * and does the policy of the bucket {@linkplain Denials deny} it? The address of the caller proves nothing, because a proxy on this machine lends its address to anybody.
  *
  * <p>Before it refuses a stored key, it reads the keys again. So a new key or right works at once on every node.
  */
@@ -58,10 +68,13 @@ public final class Admission {
             CompletableFuture<Optional<Problem>> refusal = exchange.isForUploadLink()
                     ? checkUploadLink(exchange, target)
                     : exchange.isForLink() ? checkLink(exchange, target) : checkKey(exchange, target, needed);
-            return target.bucket().equals(ReservedNotes.SYSTEM_BUCKET)
-                    ? refusal.thenCompose(other ->
-                            other.isPresent() ? CompletableFuture.completedFuture(other) : checkSystem(exchange))
-                    : refusal;
+            return refusal.thenCompose(
+                            other -> other.isPresent() || !target.bucket().equals(ReservedNotes.SYSTEM_BUCKET)
+                                    ? CompletableFuture.completedFuture(other)
+                                    : checkSystem(exchange))
+                    .thenCompose(other -> other.isPresent() || target.bucket().isEmpty()
+                            ? CompletableFuture.completedFuture(other)
+                            : checkPolicy(exchange, target));
         } catch (RefusedRequestException refused) {
             return CompletableFuture.completedFuture(Optional.of(refused.problem()));
         }
@@ -158,6 +171,57 @@ public final class Admission {
                         .bucketInfoAsync(ReservedNotes.SYSTEM_BUCKET)
                         .handle((bucket, unknown) ->
                                 bucket == null || ReservedNotes.isSystem(bucket) ? refusal : Optional.empty());
+    }
+
+    private CompletableFuture<Optional<Problem>> checkPolicy(Exchange exchange, RequestTarget target) {
+        PolicyAction action = PolicyAction.of(
+                exchange.request().method().name(), exchange.endpoint().template());
+        if (action == PolicyAction.NONE) {
+            return CompletableFuture.completedFuture(Optional.empty());
+        }
+        return denialsOf(exchange, target.bucket()).thenApply(denials -> {
+            exchange.denials = denials;
+            try {
+                denials.check(action, exchange.target);
+                return Optional.empty();
+            } catch (RefusedRequestException refused) {
+                return Optional.of(refused.problem());
+            }
+        });
+    }
+
+    /** Completes with what the policies of these buckets deny to the caller, for buckets that the body of the request names. */
+    public CompletableFuture<Map<String, Denials>> denialsOf(Exchange exchange, List<String> buckets) {
+        Map<String, Denials> found = new ConcurrentHashMap<>();
+        return Futures.all(
+                        buckets.stream().distinct().toList(),
+                        bucket -> denialsOf(exchange, bucket).thenAccept(denials -> found.put(bucket, denials)))
+                .thenApply(all -> found);
+    }
+
+    /** A missing bucket may be about to be restored with its policy. An ordinary call waits for that, as the request itself would. */
+    private CompletableFuture<Denials> denialsOf(Exchange exchange, String bucket) {
+        Duration timeout = OptionsParser.namedTimeout(exchange.headers()).orElse(PutOptions.DEFAULT_TIMEOUT);
+        return authenticator
+                .buckets()
+                .settingsOf(bucket, consistencyOf(exchange.target.query()), timeout)
+                .exceptionallyCompose(Futures.recover(
+                        NotFoundException.class,
+                        missing -> exchange.cluster().bucketInfoAsync(bucket).thenApply(BucketInfo::settings)))
+                .exceptionallyCompose(Futures.fallback(NotFoundException.class, BucketSettings.DEFAULTS))
+                .thenApply(settings -> Denials.of(
+                        bucket, settings, () -> new PolicyFacts(exchange, authenticator.userOf(exchange.caller))));
+    }
+
+    /** Local reads and fast writes must work in a partition. The handler refuses a malformed value. */
+    private static Consistency consistencyOf(QueryParameters query) {
+        try {
+            return query.value("durability", Durability.QUORUM, Durability::parse) == Durability.FAST
+                    ? Consistency.LOCAL
+                    : query.value("consistency", Consistency.QUORUM, Consistency::parse);
+        } catch (RefusedRequestException malformed) {
+            return Consistency.QUORUM;
+        }
     }
 
     /** Goes on, unless the body of the request names the cluster's own bucket and the caller may not use that. */

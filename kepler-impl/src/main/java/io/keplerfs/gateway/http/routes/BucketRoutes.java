@@ -99,6 +99,7 @@ final class BucketRoutes {
                         "bucket " + present.name() + " has other settings by now, or was created anew");
             }
             rights.checkChange(present.settings(), settings);
+            exchange.denials.checkSettings(present.settings(), settings);
             exchange.then(
                     exchange.cluster().replaceSettingsAsync(present, settings), bucket -> answer(exchange, bucket));
         });

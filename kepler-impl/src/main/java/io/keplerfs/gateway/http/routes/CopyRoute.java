@@ -25,6 +25,7 @@ import io.keplerfs.text.ReservedKeys;
 import io.keplerfs.values.VersionId;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.stream.Stream;
 
@@ -54,7 +55,17 @@ record CopyRoute(Admission admission) {
         PutOptions noted = new NoteRights(exchange.caller, destination).withNotes(options, body);
         List<String> buckets = Stream.concat(pieces.stream().map(Piece::bucket), Stream.of(destination))
                 .toList();
-        admission.unlessSystem(exchange, buckets, allowed -> write(exchange, pieces, to, noted));
+        admission.unlessSystem(
+                exchange,
+                buckets,
+                allowed -> exchange.then(admission.denialsOf(exchange, buckets), denials -> {
+                    for (Piece piece : pieces) {
+                        Objects.requireNonNull(denials.get(piece.bucket())).checkRead(piece.key(), piece.version());
+                    }
+                    Objects.requireNonNull(denials.get(destination))
+                            .checkWrite(AccessJson.required(to, "key"), noted.notes());
+                    write(exchange, pieces, to, noted);
+                }));
     }
 
     /** Serves {@code POST /v1/copies/{bucket}}: a bulk copy with a result for each file. */
@@ -76,8 +87,15 @@ record CopyRoute(Admission admission) {
         admission.unlessSystem(
                 exchange,
                 List.of(from),
-                allowed -> exchange.then(
-                        exchange.join(() -> bucket.copyBatchAsync(copies)), results -> answer(exchange, results)));
+                allowed -> exchange.then(admission.denialsOf(exchange, List.of(from)), ofSource -> {
+                    for (Copy copy : copies) {
+                        Objects.requireNonNull(ofSource.get(from))
+                                .checkRead(copy.source().key(), copy.source().version());
+                        exchange.denials.checkWrite(copy.key(), copy.options().notes());
+                    }
+                    exchange.then(
+                            exchange.join(() -> bucket.copyBatchAsync(copies)), results -> answer(exchange, results));
+                }));
     }
 
     private static void answer(Exchange exchange, List<CopyResult> results) {

@@ -32,6 +32,9 @@ final class DeleteRoute {
         exchange.items = deletions.stream()
                 .map(deletion -> new Exchange.Item(deletion.key(), Optional.empty(), Optional.empty()))
                 .toList();
+        for (Deletion deletion : deletions) {
+            exchange.denials.checkDelete(deletion.key(), deletion.version(), overridesHolds);
+        }
         Bucket bucket = exchange.cluster().bucket(target.bucket());
         exchange.then(exchange.join(() -> bucket.deleteBatchAsync(deletions)), results -> answer(exchange, results));
     }

@@ -1,6 +1,7 @@
 package io.keplerfs.gateway.http.routes;
 
 import com.google.gson.JsonObject;
+import io.keplerfs.Notes;
 import io.keplerfs.PutOptions;
 import io.keplerfs.admin.Right;
 import io.keplerfs.gateway.http.call.Admission;
@@ -30,6 +31,7 @@ record PathRoutes(Admission admission) {
         PathChange.Move move = PathChangeJson.move(body);
         admission.require(exchange, Right.READ, target.bucket(), move.targetKey());
         admission.require(exchange, Right.WRITE, target.bucket(), move.targetKey());
+        exchange.denials.checkWrite(move.targetKey(), Notes.NONE);
         exchange.items = List.of(
                 new Exchange.Item(
                         move.targetKey(), Optional.of(target.bucket() + "/" + target.key()), Optional.empty()),

@@ -123,6 +123,7 @@ record VersionRoutes(Admission admission) {
                     .orElseThrow(() -> new PreconditionFailedException("this version of " + target.bucket() + "/"
                             + target.key() + " has other notes by now, or is gone"));
             Notes allowed = rights.checkChange(present.notes(), notes);
+            exchange.denials.checkNotes(target.key(), present.notes(), allowed);
             Bucket bucket = exchange.cluster().bucket(target.bucket());
             CompletableFuture<FileInfo> changed;
             if (ifCurrent) {

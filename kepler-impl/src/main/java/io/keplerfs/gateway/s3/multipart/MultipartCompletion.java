@@ -16,7 +16,6 @@ import io.keplerfs.gateway.s3.call.RepeatedWrite;
 import io.keplerfs.gateway.s3.checksum.Checksum;
 import io.keplerfs.gateway.s3.checksum.ETag;
 import io.keplerfs.gateway.s3.encryption.Encryption;
-import io.keplerfs.gateway.s3.object.ObjectLock;
 import io.keplerfs.gateway.s3.object.Writes;
 import io.keplerfs.gateway.s3.protocol.Failures;
 import io.keplerfs.gateway.s3.protocol.Operation;
@@ -91,7 +90,7 @@ public final class MultipartCompletion {
         checkSize(parts.stream().mapToLong(PartInfo::sizeBytes).sum());
         Optional<Checksum> checksum = claim.checksumOf(parts, upload, encryption);
         Notes notes = encryption
-                .addChecksumTo(ObjectLock.withDefault(upload.notesOfObject(), call), checksum)
+                .addChecksumTo(upload.notesOfObject(), checksum)
                 .withTag(chosen.etag().orElseThrow());
         List<PartChoice> choices = parts.stream().map(PartInfo::choice).toList();
         PutOptions options = conditions.withNotes(notes);

@@ -3,7 +3,6 @@ package io.keplerfs.gateway.s3.object;
 import io.keplerfs.BucketSettings;
 import io.keplerfs.Hold;
 import io.keplerfs.Notes;
-import io.keplerfs.base.rules.BucketRules;
 import io.keplerfs.base.rules.DefaultRetention;
 import io.keplerfs.gateway.s3.call.Call;
 import io.keplerfs.gateway.s3.call.SettingsUpdate;
@@ -120,10 +119,7 @@ public final class ObjectLock {
                                 object -> call.answer(Replies.ok())));
     }
 
-    /**
-     * Adds the lock that a request asks for to the notes of a new object. The right to write is not enough for that. An upload gets
-     * the default retention when it is completed.
-     */
+    /** Adds the lock that a request asks for to the notes of a new object. The right to write is not enough for that. */
     static Notes addTo(Notes notes, Call call) {
         Optional<Retention> retention = Retention.of(call.request(), call.now());
         Optional<String> legal = call.request().header(LEGAL_HEADER).filter(status -> !status.isEmpty());
@@ -140,13 +136,7 @@ public final class ObjectLock {
             requireLock(call);
         }
         Notes retained = retention.map(asked -> asked.replaceIn(notes)).orElse(notes);
-        Notes held = legal.map(status -> withLegal(retained, status.equals(ON))).orElse(retained);
-        return call.operation() == Operation.CREATE_MULTIPART_UPLOAD ? held : withDefault(held, call);
-    }
-
-    /** Gives notes without a retention the default one of the bucket. */
-    public static Notes withDefault(Notes notes, Call call) {
-        return BucketRules.of(call.bucketInfo().settings()).withDefaultRetention(notes, call.now());
+        return legal.map(status -> withLegal(retained, status.equals(ON))).orElse(retained);
     }
 
     /** Adds the headers of a read, as far as the caller may ask for the same with other operations. */
