@@ -121,6 +121,10 @@ public final class Settings {
             .means(
                     "The target that the buckets of this node are mirrored to, and that an empty cluster restores them from. `none` confirms that there is no backup. Temporary disks require one of the two. The same on every node");
 
+    public static final Setting<List<String>> BACKUP_BUCKETS = declare(
+                    "backup-buckets", "BACKUP_BUCKETS", LIST.checkedBy(Settings::checkBuckets), List.of())
+            .means("Further buckets that the backup covers. Your code creates them, for example with encryption");
+
     public static final Setting<String> RESTORE_FROM = declare(
                     "restore-from",
                     TEXT.checkedBy((option, name) -> Words.named(option, () -> Target.checkName(name))),

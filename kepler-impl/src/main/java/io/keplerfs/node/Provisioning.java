@@ -7,6 +7,7 @@ import io.keplerfs.ForbiddenException;
 import io.keplerfs.InvalidRequestException;
 import io.keplerfs.KeplerCluster;
 import io.keplerfs.KeplerException;
+import io.keplerfs.NotFoundException;
 import io.keplerfs.PreconditionFailedException;
 import io.keplerfs.Waiting;
 import io.keplerfs.access.StoredKey;
@@ -23,6 +24,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.TimeUnit;
@@ -57,6 +59,11 @@ public final class Provisioning implements AutoCloseable {
     private record Step(String name, Creation creation, CompletableFuture<Void> ended) {}
 
     private final List<Step> missing = new CopyOnWriteArrayList<>();
+
+    /** These steps wait for a bucket that the application creates, perhaps only once it is ready. */
+    private final List<Step> deferred = new CopyOnWriteArrayList<>();
+
+    private final CountDownLatch created = new CountDownLatch(1);
     private volatile @Nullable Thread thread;
     private volatile boolean closed;
     private volatile String lastFailure = "";
@@ -72,10 +79,12 @@ public final class Provisioning implements AutoCloseable {
                 missing.add(new Step("bucket " + name, () -> createBucket(cluster, name), expect(cluster, name))));
     }
 
-    /** Creates the bucket if it is missing. Its other rules stay. */
+    /** The other rules of the bucket stay. A missing bucket gets the rules once somebody has created it. */
     public void addExpiry(KeplerCluster cluster, String bucket, List<ExpiryRule> rules) {
         missing.add(new Step(
-                "expiry rules of bucket " + bucket, () -> setExpiry(cluster, bucket, rules), expect(cluster, bucket)));
+                "expiry rules of bucket " + bucket,
+                () -> setExpiry(cluster, bucket, rules),
+                new CompletableFuture<>()));
     }
 
     /** Calls through a node that miss the bucket wait for the returned future. */
@@ -89,7 +98,6 @@ public final class Provisioning implements AutoCloseable {
 
     /** Rules that the cluster refuses must not keep the application from being ready, because its rollout would stop. */
     private static void setExpiry(KeplerCluster cluster, String bucket, List<ExpiryRule> rules) throws KeplerException {
-        createBucket(cluster, bucket);
         try {
             if (!cluster.bucketInfo(bucket).settings().expiry().containsAll(rules)) {
                 cluster.changeBucket(bucket, settings -> withAll(settings, rules));
@@ -124,10 +132,10 @@ public final class Provisioning implements AutoCloseable {
 
     public void start(ThreadFactory threads) {
         if (!missing.isEmpty()) {
-            Thread created = threads.newThread(this::createAll);
-            created.setDaemon(true);
-            thread = created;
-            created.start();
+            Thread creator = threads.newThread(this::createAll);
+            creator.setDaemon(true);
+            thread = creator;
+            creator.start();
         }
     }
 
@@ -142,9 +150,8 @@ public final class Provisioning implements AutoCloseable {
 
     /** Waits until everything exists, or until the time is over. */
     public void await(Duration timeout) throws InterruptedException {
-        Thread running = thread;
-        if (running != null) {
-            running.join(timeout.toMillis());
+        if (thread != null) {
+            var unused = created.await(timeout.toMillis(), TimeUnit.MILLISECONDS);
         }
     }
 
@@ -161,8 +168,18 @@ public final class Provisioning implements AutoCloseable {
                 missing.remove(step);
                 step.ended().complete(null);
             }
+            created.countDown();
+            while (!deferred.isEmpty()) {
+                TimeUnit.MILLISECONDS.sleep(PAUSE.toMillis());
+                Step step = deferred.remove(0);
+                if (!create(step, 2)) {
+                    deferred.add(step);
+                }
+            }
         } catch (InterruptedException closing) {
             log.debug("stopped while {}", obstacle().orElse("nothing was missing"));
+        } finally {
+            created.countDown();
         }
     }
 
@@ -173,6 +190,12 @@ public final class Provisioning implements AutoCloseable {
             return true;
         } catch (ForbiddenException forbidden) {
             log.warn("{} of the settings is not created: {}", step.name(), forbidden.getMessage());
+            return true;
+        } catch (NotFoundException noBucket) {
+            if (attempt == 1) {
+                log.info("{} are set as soon as that bucket exists", step.name());
+            }
+            deferred.add(step);
             return true;
         } catch (KeplerException | ExecutionException failed) {
             if (closed) {

@@ -2,6 +2,7 @@ package io.keplerfs.spring;
 
 import io.keplerfs.BucketSettings;
 import io.keplerfs.ExpiryRule;
+import io.keplerfs.settings.Setting;
 import io.keplerfs.settings.Settings;
 import io.keplerfs.text.BucketAndKey;
 import io.keplerfs.text.PathText;
@@ -106,10 +107,18 @@ final class KeplerProperties {
     }
 
     List<String> buckets() {
+        return bucketsOf(Settings.BUCKETS);
+    }
+
+    List<String> backupBuckets() {
+        return bucketsOf(Settings.BACKUP_BUCKETS);
+    }
+
+    private List<String> bucketsOf(Setting<List<String>> setting) {
         try {
-            return Settings.BUCKETS.kind().check().apply("buckets", list(Settings.BUCKETS.name()));
+            return setting.kind().check().apply(setting.name(), list(setting.name()));
         } catch (IllegalArgumentException refused) {
-            throw invalid(Settings.BUCKETS.name(), refused.getMessage());
+            throw invalid(setting.name(), refused.getMessage());
         }
     }
 

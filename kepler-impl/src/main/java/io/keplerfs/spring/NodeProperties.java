@@ -43,7 +43,7 @@ final class NodeProperties {
         var unused = properties.clusterSecrets(); // refuses both properties of the secret at once
         Settings.TOGETHER.forEach(files -> requireAllOrNone(files, properties));
         if (hasBackup(properties)) {
-            node.buckets(bucketsOfAllProperties(properties));
+            node.backupBuckets(bucketsOfAllProperties(properties));
         }
         return node.targets(targets(properties));
     }
@@ -59,7 +59,7 @@ final class NodeProperties {
     /** The backup covers the buckets of the node's options, and other properties name buckets too. */
     private static List<String> bucketsOfAllProperties(KeplerProperties properties) {
         return Stream.of(
-                        properties.buckets().stream(),
+                        properties.backupBuckets().stream(),
                         properties.expiry().keySet().stream(),
                         UploadSettings.all(properties).values().stream()
                                 .map(entry -> entry.path().bucket()))

@@ -85,21 +85,23 @@ class AutoConfigurationTest {
     }
 
     @Test
-    void expiryRulesOfThePropertiesAreSetAtTheStart() {
+    void expiryRulesOfThePropertiesCreateNoBucketAndAreSetOnceItExists() {
         Applications.inMemory()
                 .withPropertyValues(
                         "kepler.expiry.files=exports/day=1/=2h", "kepler.expiry.old-versions[0]=exports=30d")
                 .run(context -> {
                     await().atMost(Applications.PATIENCE)
                             .until(() -> health(context, "kepler").getStatus().equals(Status.UP));
-                    assertThat(context.getBean(KeplerNode.class)
-                                    .cluster()
-                                    .bucketInfo("exports")
-                                    .settings()
-                                    .expiry())
-                            .containsExactly(
-                                    ExpiryRule.oldVersions("", Duration.ofDays(30)),
-                                    ExpiryRule.files("day=1/", Duration.ofHours(2)));
+                    KeplerCluster cluster = context.getBean(KeplerNode.class).cluster();
+                    assertThat(cluster.buckets()).isEmpty();
+                    cluster.createBucket("exports");
+                    await().atMost(Applications.PATIENCE)
+                            .untilAsserted(() -> assertThat(cluster.bucketInfo("exports")
+                                            .settings()
+                                            .expiry())
+                                    .containsExactly(
+                                            ExpiryRule.oldVersions("", Duration.ofDays(30)),
+                                            ExpiryRule.files("day=1/", Duration.ofHours(2))));
                 });
     }
 

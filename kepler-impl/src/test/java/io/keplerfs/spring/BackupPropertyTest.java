@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import io.keplerfs.BucketInfo;
 import io.keplerfs.BucketSettings;
 import io.keplerfs.GetOptions;
 import io.keplerfs.KeplerCluster;
@@ -105,7 +106,19 @@ class BackupPropertyTest {
                                             .status()
                                             .equals(HealthReport.UP));
                             if (isFirst) {
-                                cluster.bucket("exports").put("report", new byte[7]);
+                                assertThat(cluster.buckets())
+                                        .extracting(BucketInfo::name)
+                                        .containsExactly("kepler-trash.files");
+                                cluster.createBucket(
+                                        "files", BucketSettings.DEFAULTS.withVersioning(BucketSettings.Versioning.ON));
+                                cluster.createBucket("exports").put("report", new byte[7]);
+                                await().atMost(PATIENCE)
+                                        .until(() ->
+                                                cluster.admin().mirrors().list().size() == 3
+                                                        && !cluster.bucketInfo("exports")
+                                                                .settings()
+                                                                .expiry()
+                                                                .isEmpty());
                                 cluster.changeBucket("files", settings -> settings.withNote("team", "billing"));
                                 cluster.bucket("kepler-trash.files").put("documents/b", new byte[3]);
                                 cluster.bucket("files").put("documents/a", new byte[2]);

@@ -92,6 +92,7 @@ class NodeSettingsTest {
         environment.put("AUTOPILOT", "true");
         environment.put("DISKS", "temporary");
         environment.put("BACKUP", "none");
+        environment.put("BACKUP_BUCKETS", "payroll");
         environment.put("RESTORE_FROM", "offsite");
         environment.put("ON_SHUTDOWN", "drain");
         environment.put("DRAIN_TIMEOUT_S", "90");
@@ -198,6 +199,7 @@ class NodeSettingsTest {
         assertThat(options.autopilot()).isTrue();
         assertThat(options.disks()).contains(Disks.TEMPORARY);
         assertThat(options.backup()).contains(KeplerOptions.NO_BACKUP);
+        assertThat(options.backupBuckets()).containsExactly("payroll");
         assertThat(options.restoreFrom()).contains("offsite");
         assertThat(options.onShutdown()).contains(OnShutdown.DRAIN);
         assertThat(options.drainTimeout()).contains(Duration.ofSeconds(90));

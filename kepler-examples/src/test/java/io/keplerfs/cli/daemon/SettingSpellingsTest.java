@@ -50,6 +50,7 @@ class SettingSpellingsTest {
             entry("DRAIN_TIMEOUT_S", "90|90s"),
             entry("DISKS", "temporary"),
             entry("BACKUP", "none"),
+            entry("BACKUP_BUCKETS", "docs,photos|docs/ s3://photos"),
             entry("RESTORE_FROM", "Offsite"),
             entry("REPLICATION_FACTOR", "5"),
             entry("CHUNK_SIZE_MB", "8|8MB|8 MiB|8m|8192KiB|8388608B"),
@@ -153,7 +154,7 @@ class SettingSpellingsTest {
     private static String spell(String name, boolean slips, Random random) {
         String word = any(List.of(VALUES.get(name).split("\\|", -1)), random);
         String first = clean().get(name);
-        boolean caseCounts = !first.equals(first.toLowerCase(Locale.ROOT)) || name.equals("INITIAL_BUCKETS");
+        boolean caseCounts = !first.equals(first.toLowerCase(Locale.ROOT)) || name.endsWith("_BUCKETS");
         String quoted =
                 any(QUOTES, random).apply(caseCounts || random.nextBoolean() ? word : word.toUpperCase(Locale.ROOT));
         return any(BEFORE, random) + (slips ? any(SLIPS, random).apply(quoted) : quoted) + any(AFTER, random);

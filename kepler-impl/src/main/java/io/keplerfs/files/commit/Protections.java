@@ -1,21 +1,48 @@
 package io.keplerfs.files.commit;
 
+import com.google.common.collect.Sets;
 import io.keplerfs.BucketSettings;
+import io.keplerfs.BucketSettings.Versioning;
 import io.keplerfs.admin.Quota;
 import io.keplerfs.base.policy.Policy;
 import io.keplerfs.base.rules.BucketRules;
 import io.keplerfs.files.format.BucketRecord;
+import io.keplerfs.text.KeyNames;
 import io.keplerfs.text.S3Notes;
+import java.util.ArrayList;
 import java.util.HashSet;
+import java.util.List;
+import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
 
 /**
- * Keeps what protects the files of a bucket when two clusters merge. Chance may decide which cluster survives, and the bucket of an
+ * Compares what protects the files of two buckets. It keeps those protections when two clusters merge: chance may decide which cluster survives, and the bucket of an
  * accidental cluster has default settings.
  */
 final class Protections {
     private Protections() {}
+
+    /** Names the protections that are wanted and not present. */
+    static List<String> lacking(BucketSettings present, BucketSettings wanted) {
+        List<String> lacking = new ArrayList<>();
+        wanted.encryptionKey()
+                .filter(key -> !present.encryptionKey().equals(Optional.of(key)))
+                .ifPresent(key -> lacking.add("encryption under the key '" + KeyNames.shown(key) + "'"));
+        if (wanted.versioning() == Versioning.ON && present.versioning() != Versioning.ON) {
+            lacking.add("versioning");
+        }
+        if (wanted.holds() && !present.holds()) {
+            lacking.add("holds");
+        }
+        Sets.difference(
+                        BucketRules.of(wanted).protectiveNotes(),
+                        BucketRules.of(present).protectiveNotes())
+                .stream()
+                .sorted()
+                .forEach(note -> lacking.add("the protection of the note " + note));
+        return lacking;
+    }
 
     /** Returns the merged bucket with each protection that only the former one had. It never grants anything. */
     static BucketRecord added(BucketRecord former, BucketRecord merged) {

@@ -20,6 +20,7 @@ import io.keplerfs.text.Excerpt;
 import io.keplerfs.values.Target;
 import java.io.IOException;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -130,9 +131,12 @@ public final class BackupSetup {
         }
         while (plan.backup().isPresent() && !host.hasLeftCluster()) {
             try {
-                declareMirrors(plan.backup().get());
+                List<String> missing = declareMirrors(plan.backup().get());
                 host.lacksMirrors("");
-                break;
+                if (missing.isEmpty()) {
+                    break;
+                }
+                clock.pause(LOOK_EVERY);
             } catch (KeplerException failure) {
                 host.lacksMirrors("the backup has not begun: " + explain(failure));
                 clock.pause(RETRY_AFTER);
@@ -285,10 +289,19 @@ public final class BackupSetup {
         new ClusterRestore(plan, environment, lease, host, record).run(sources);
     }
 
-    /** A mirror that exists keeps its options and its pause. */
-    private void declareMirrors(Target target) throws KeplerException {
+    /**
+     * A mirror that exists keeps its options and its pause. Returns the buckets that do not exist yet. Their creator chooses their
+     * settings, so the backup waits for them.
+     */
+    private List<String> declareMirrors(Target target) throws KeplerException {
+        List<String> missing = new ArrayList<>();
         for (String bucket : plan.buckets()) {
-            BucketSettings present = environment.findOrCreate(bucket).settings();
+            Optional<BucketInfo> found = environment.find(bucket);
+            if (found.isEmpty()) {
+                missing.add(bucket);
+                continue;
+            }
+            BucketSettings present = found.get().settings();
             if (!hasMirror(present)) {
                 SystemBucket.create(cluster);
                 BucketSettings marked = markIfTrash(bucket, present);
@@ -298,6 +311,7 @@ public final class BackupSetup {
                 log.info("bucket {} is backed up to {}", bucket, target.name());
             }
         }
+        return missing;
     }
 
     /** A sweep uses no trash without its mark, and the settings may create the trash before the first sweep does. */

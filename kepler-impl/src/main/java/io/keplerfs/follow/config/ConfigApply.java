@@ -4,6 +4,7 @@ import com.google.common.collect.Maps;
 import io.keplerfs.BucketInfo;
 import io.keplerfs.BucketSettings;
 import io.keplerfs.KeplerCluster;
+import io.keplerfs.PreconditionFailedException;
 import io.keplerfs.admin.AccessKey;
 import io.keplerfs.admin.AccessKeyOptions;
 import io.keplerfs.admin.AccessKeys;
@@ -225,11 +226,21 @@ record ConfigApply(
         String detail = Stream.concat(Stream.of("no files"), SettingsMerge.byName(wanted).keySet().stream())
                 .collect(Collectors.joining(", "));
         // An application may have created the bucket a moment earlier, with other settings.
-        return steps.add("bucket " + name, detail, () -> cluster.createBucket(name, wanted))
+        return steps.add("bucket " + name, detail, () -> createOrFind(name, wanted))
                 && (steps.isDryRun()
                         || settings(
                                 new SettingsMerge(name, wanted, false),
                                 cluster.bucketInfo(name).settings()));
+    }
+
+    private void createOrFind(String name, BucketSettings wanted) throws IOException {
+        try {
+            cluster.createBucket(name, wanted);
+        } catch (PreconditionFailedException refused) {
+            if (new RestoreDestination(cluster, name).find().isEmpty()) {
+                throw refused;
+            }
+        }
     }
 
     private boolean settings(SettingsMerge merge, BucketSettings present) throws IOException {

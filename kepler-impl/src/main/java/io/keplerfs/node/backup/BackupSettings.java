@@ -11,6 +11,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.TreeSet;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -63,16 +64,22 @@ public record BackupSettings(KeplerOptions options, Map<String, Target> targets,
                             + " is this cluster's own. Set one (CLUSTER_SECRET, clusterSecret)");
         }
         return Optional.of(new BackupPlan(
-                options.buckets().stream().distinct().toList(),
+                covered(),
                 backup,
                 source,
                 discovery.map(SeedProvider::clusterName).orElse(""),
                 secrets));
     }
 
+    private List<String> covered() {
+        return Stream.concat(options.buckets().stream(), options.backupBuckets().stream())
+                .distinct()
+                .toList();
+    }
+
     private Target target(String setting, String name) {
         Target target = targets.get(name);
-        List<String> buckets = options.buckets().stream().distinct().toList();
+        List<String> buckets = covered();
         String start = setting + " is '" + name + "', but ";
         if (target == null) {
             throw new IllegalArgumentException(start + "this node has "
@@ -84,7 +91,8 @@ public record BackupSettings(KeplerOptions options, Map<String, Target> targets,
             throw new IllegalArgumentException(start + "that target is a webhook, which holds no files");
         } else if (buckets.isEmpty()) {
             throw new IllegalArgumentException(
-                    start + "it covers only the buckets in INITIAL_BUCKETS (buckets), which is empty");
+                    start
+                            + "it covers only the buckets in INITIAL_BUCKETS (buckets), which is empty, and in BACKUP_BUCKETS (backupBuckets), which is empty too");
         } else if (target.bucket().isPresent() && buckets.size() > 1) {
             throw new IllegalArgumentException(
                     start + "each of the buckets " + String.join(", ", buckets)

@@ -4,6 +4,7 @@ import static java.util.concurrent.CompletableFuture.failedFuture;
 
 import io.keplerfs.BucketInfo;
 import io.keplerfs.BucketSettings;
+import io.keplerfs.NotFoundException;
 import io.keplerfs.PreconditionFailedException;
 import io.keplerfs.access.ShownBuckets;
 import io.keplerfs.admin.Rights;
@@ -95,7 +96,15 @@ public final class Buckets {
                 .createBucketAsync(call.request().bucket(), settings)
                 .exceptionallyCompose(Failures.on(
                         PreconditionFailedException.class,
-                        full -> failedFuture(S3Error.TOO_MANY_BUCKETS.because(String.valueOf(full.getMessage())))));
+                        refused -> existing(call, String.valueOf(refused.getMessage()))));
+    }
+
+    /** The store refuses a bucket that exists with fewer protections, and a new one beyond its limit. */
+    private static CompletableFuture<BucketInfo> existing(Call call, String refusal) {
+        return call.cluster()
+                .bucketInfoAsync(call.request().bucket())
+                .exceptionallyCompose(Failures.on(
+                        NotFoundException.class, missing -> failedFuture(S3Error.TOO_MANY_BUCKETS.because(refusal))));
     }
 
     private static void checkName(String name) {
