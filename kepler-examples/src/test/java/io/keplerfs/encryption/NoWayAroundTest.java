@@ -262,7 +262,7 @@ class NoWayAroundTest {
                                                 .serverSideEncryption(ServerSideEncryption.AES256),
                                         AsyncRequestBody.fromString("salaries"))
                                 .get())
-                        .hasMessageContaining("no key 'payroll'");
+                        .hasMessageContaining("no encryption keys");
             }
         }
     }

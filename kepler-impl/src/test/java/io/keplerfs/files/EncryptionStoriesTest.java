@@ -15,18 +15,29 @@ import io.keplerfs.sim.SimNetwork.Courier;
 import io.keplerfs.text.S3Notes;
 import io.keplerfs.values.NodeId;
 import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import javax.crypto.spec.SecretKeySpec;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Encrypted buckets during an upgrade and a partition. The nodes have no keys, so the bucket asks for SSE-S3. */
+/** Encrypted buckets during an upgrade and a partition. */
 class EncryptionStoriesTest {
     private static final String SSE_S3 = "<ServerSideEncryptionConfiguration><Rule><ApplyServerSideEncryptionByDefault>"
             + "<SSEAlgorithm>&#xa; AES256</SSEAlgorithm></ApplyServerSideEncryptionByDefault></Rule></ServerSideEncryptionConfiguration>";
 
     private static VirtualCluster encrypting(int size, FormatLevel level) {
         VirtualCluster cluster = new VirtualCluster(size, level);
+        for (int node = 1; node <= size; node++) {
+            cluster.node(node).keys =
+                    Optional.of(() -> Map.of("default", List.of(new SecretKeySpec(new byte[32], "AES"))));
+            cluster.node(node).crash();
+            cluster.node(node).restart();
+            cluster.pass(Duration.ofSeconds(1));
+        }
         EmbeddedCluster files = cluster.node(1).cluster;
         BucketInfo seen = cluster.await(files.bucketInfoAsync(VirtualCluster.BUCKET));
         cluster.await(files.replaceSettingsAsync(seen, seen.settings().withNote(S3Notes.ENCRYPTION, SSE_S3)));

@@ -226,13 +226,13 @@ class KeyStoriesTest {
         cluster.await(change(settings -> settings.withNote(S3Notes.ENCRYPTION, SSE_S3)));
         restartUninformed(3);
 
-        assertRefused(cluster.putLater(3, "a", SMALL), "unprotected", "n1, n2");
+        assertRefused(cluster.putLater(3, "a", SMALL), "which this node lacks");
         assertThat(health(3).keyProblem()).contains("this node has none");
         assertThat(health(1).keyProblem()).contains("there are none on n3");
         assertThat(rewrap(3).oldKeysCanGo()).isFalse();
         cluster.node(1).crash();
         cluster.node(2).crash();
-        assertRefused(cluster.putLater(3, "a", SMALL, FAST), "unprotected");
+        assertRefused(cluster.putLater(3, "a", SMALL, FAST), "which this node lacks");
     }
 
     @Test

@@ -79,7 +79,7 @@ record SettingSteps(Deployment deployment, String bucket) {
         return (on ? "set " : "remove ") + setting + " of " + bucket;
     }
 
-    /** The default key comes as SSE-S3, which a node without keys could also serve. */
+    /** The default key comes as SSE-S3. */
     void encryptWith(String name) {
         if (name.equals(KeyFiles.DEFAULT)) {
             overS3("encryption", true, """

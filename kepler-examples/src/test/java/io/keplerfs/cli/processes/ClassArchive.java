@@ -42,7 +42,8 @@ final class ClassArchive {
     }
 
     private static List<String> loadedClasses(Path home) throws IOException {
-        Daemons nodes = Daemons.prepare(home, 2, Map.of());
+        Path keys = Files.writeString(home.resolve("keys"), "default " + "A".repeat(42) + "E=");
+        Daemons nodes = Daemons.prepare(home, 2, Map.of("S3_KEY_FILE", keys.toString()));
         nodes.all().forEach(node -> node.withJvmOptions(List.of(RECORD + home.resolve(node.label() + ".txt"))));
         try (S3Daemons cluster = S3Daemons.start(nodes);
                 EveryWrite writes = EveryWrite.create(cluster)) {

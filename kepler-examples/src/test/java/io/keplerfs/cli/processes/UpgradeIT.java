@@ -69,9 +69,13 @@ class UpgradeIT {
     void nodesAreUpdatedGoBackAndAreUpdatedAgainUnderWritesOfEveryKind() throws Exception {
         lastRelease = ReleasedJar.last();
         nodes = Daemons.prepare(home, 3, SECRET);
+        Path keys = Files.writeString(home.resolve("keys"), "default " + "A".repeat(42) + "E=");
         nodes.all()
-                .forEach(node ->
-                        lastRelease.install(node).with("NETWORK", "local").with("COMPRESS", "true"));
+                .forEach(node -> lastRelease
+                        .install(node)
+                        .with("NETWORK", "local")
+                        .with("COMPRESS", "true")
+                        .with("S3_KEY_FILE", keys.toString()));
         lastRelease.recordClassesOf(nodes.a());
         try (S3Daemons cluster = S3Daemons.start(nodes);
                 MixedWrites started = MixedWrites.start(cluster)) {

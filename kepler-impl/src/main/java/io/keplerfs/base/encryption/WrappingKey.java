@@ -18,11 +18,6 @@ public record WrappingKey(Kind kind, String name, SecretKey secret) {
         CUSTOMER
     }
 
-    /** Whether everybody can unwrap what this key wraps. It stands in for the default key on a node without a key file. */
-    public boolean isUnprotected() {
-        return kind == Kind.S3 && name.isEmpty();
-    }
-
     /** The same key, as if somebody else had chosen it. */
     public WrappingKey as(Kind other) {
         return new WrappingKey(other, name, secret);

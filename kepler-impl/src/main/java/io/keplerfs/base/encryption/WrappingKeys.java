@@ -44,8 +44,8 @@ public final class WrappingKeys {
     private static final Logger log = LoggerFactory.getLogger(WrappingKeys.class);
 
     /**
-     * Stands in for the key of SSE-S3 on a node without keys. It is no secret. Such an object is safe from those who have its
-     * chunks, but not from those who have its notes. See docs/reference/s3.md#encryption.
+     * Opens the SSE-S3 objects that older releases have stored on nodes without keys. It is no secret, so no new data key gets it. See
+     * docs/reference/s3.md#encryption.
      */
     private static final WrappingKey OPEN_KEY =
             new WrappingKey(Kind.S3, "", new SecretKeySpec(new byte[DataKey.BYTES], "AES"));
@@ -54,7 +54,6 @@ public final class WrappingKeys {
 
     private final Optional<EncryptionKeyProvider> provider;
     private final RandomGenerator random;
-    private final AtomicBoolean warned = new AtomicBoolean();
     private final AtomicBoolean warnedOfLack = new AtomicBoolean();
 
     /** Fingerprints of the keys of this node that are known to wrap files. */
@@ -170,9 +169,7 @@ public final class WrappingKeys {
 
     /** The key that wraps new data keys under this rule. Empty if this node lacks the name. It may be one that {@link #refusal} refuses. */
     public Optional<WrappingKey> current(EncryptionRule rule) {
-        return rule.isNamed()
-                ? chosen(Kind.KMS, rule.keyName())
-                : chosen(Kind.S3, EncryptionRule.DEFAULT_KEY).or(() -> Optional.of(OPEN_KEY));
+        return rule.isNamed() ? chosen(Kind.KMS, rule.keyName()) : chosen(Kind.S3, EncryptionRule.DEFAULT_KEY);
     }
 
     private Optional<WrappingKey> chosen(Kind kind, String name) {
@@ -212,7 +209,7 @@ public final class WrappingKeys {
     /**
      * Why this node must not store a data key under this key of its own. Empty if it may.
      *
-     * <p>A node with keys never chooses to store one unprotected. So such a data key comes from a backup, and stays as it is.
+     * <p>No node chooses to store one unprotected. So such a data key comes from a stored object or a backup, and stays as it is.
      */
     public Optional<KeplerException> refusal(String what, WrappingKey key) {
         KeyAgreement agreement = agreement();
@@ -233,7 +230,6 @@ public final class WrappingKeys {
     public <T> CompletableFuture<T> during(WrappingKey key, Supplier<CompletableFuture<T>> write) {
         String fingerprint = fingerprintOf(key);
         if (fingerprints().isEmpty()) {
-            warnOfOpenKey();
             inUse.add(fingerprint);
         }
         noteInUse(List.of(fingerprint));
@@ -328,14 +324,6 @@ public final class WrappingKeys {
                 ? Stream.of(OPEN_KEY)
                 : loaded.secrets.getOrDefault(name, List.of()).stream()
                         .map(secret -> new WrappingKey(kind, name, secret));
-    }
-
-    private void warnOfOpenKey() {
-        if (warned.compareAndSet(false, true)) {
-            log.warn(
-                    "a client asks for SSE-S3, but S3_KEY_FILE is not set. The key of each object is stored with its notes, so a"
-                            + " stolen disk reveals the object. See docs/reference/s3.md#encryption");
-        }
     }
 
     public DataKey newDataKey() {

@@ -45,8 +45,6 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** The cost of a log follows its new bytes, at both kinds of targets. {@code -Dserver=minio} chooses another S3 server. */
 @Tag("long")
 class GrowingCopyTest {
-    private static final String SSE_S3 = "<ServerSideEncryptionConfiguration><Rule><ApplyServerSideEncryptionByDefault>"
-            + "<SSEAlgorithm>AES256</SSEAlgorithm></ApplyServerSideEncryptionByDefault></Rule></ServerSideEncryptionConfiguration>";
 
     private static KeplerNode node;
     private static LoopbackS3Server server;
@@ -157,20 +155,16 @@ class GrowingCopyTest {
         assertRestores("log");
     }
 
-    /** Equal cipher text is stored once. A source without keys sends an encrypted log as a plain file in parts. */
+    /** Equal cipher text is stored once. */
     @ParameterizedTest
-    @CsvSource({"false, false", "false, true", "true, false", "true, true"})
-    void aTargetThatEncryptsKeepsTheCipherTextOfTheOldLines(boolean hasParts, boolean isRemote) throws IOException {
+    @ValueSource(booleans = {false, true})
+    void aTargetThatEncryptsKeepsTheCipherTextOfTheOldLines(boolean isRemote) throws IOException {
         encrypt(two.copies);
         try (KeplerNode keyless = KeplerNode.start(
                         KeplerOptions.inMemory("b", InMemoryNetwork.create()).build());
                 KeplerCluster remote =
                         KeplerCluster.connect(node.httpUri().orElseThrow().toString())) {
             TwoSites first = new TwoSites(keyless.cluster());
-            if (hasParts) {
-                first.cluster.changeBucket(
-                        first.source.name(), settings -> settings.withNote(S3Notes.ENCRYPTION, SSE_S3));
-            }
             site = new KeplerSite(isRemote ? remote : two.cluster, two.copies.name());
             MirrorDelivery mirror = first.begin(first.source, MirrorOptions.defaults(), site, 1);
             Set<Integer> beginnings = new HashSet<>();

@@ -21,6 +21,7 @@ import io.keplerfs.admin.Quota;
 import io.keplerfs.admin.Salvage;
 import io.keplerfs.base.encryption.FileKey;
 import io.keplerfs.base.encryption.Keystream;
+import io.keplerfs.base.encryption.WrappingKey;
 import io.keplerfs.base.encryption.WrappingKeys;
 import io.keplerfs.files.lookup.SalvagedVersion;
 import io.keplerfs.folder.FileResult;
@@ -46,7 +47,6 @@ import io.keplerfs.sim.backups.BackupDraw.Twist;
 import io.keplerfs.sim.whole.WholeNode;
 import io.keplerfs.sim.whole.World;
 import io.keplerfs.sim.workloads.BlockingClient;
-import io.keplerfs.text.EncryptionRule;
 import io.keplerfs.text.ReservedKeys;
 import io.keplerfs.text.S3Notes;
 import io.keplerfs.values.Target;
@@ -368,13 +368,11 @@ final class BackupStory {
         bucket.append(key, content(20), options);
     }
 
-    /** Writes what the S3 endpoint of a node without a key file stores for SSE-S3. */
+    /** Writes what an older release without a key file has stored for SSE-S3. */
     private void writeUnprotected(String key, PutOptions options) throws IOException {
         WrappingKeys none = new WrappingKeys(Optional.empty(), random.split());
         FileKey open = new FileKey(
-                none.current(new EncryptionRule(EncryptionRule.DEFAULT_KEY, false))
-                        .orElseThrow(),
-                none.newDataKey());
+                new WrappingKey(WrappingKey.Kind.S3, "", new SecretKeySpec(new byte[32], "AES")), none.newDataKey());
         PutOptions stored = options.withNotes(open.addTo(options.notes())).withStoredBytes();
         if (random.nextBoolean()) {
             source.bucket(name).put(key, Keystream.of(open.key(), "").apply(content(100)), stored);

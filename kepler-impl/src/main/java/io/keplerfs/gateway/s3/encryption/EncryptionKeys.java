@@ -30,10 +30,7 @@ public final class EncryptionKeys {
                 && asked.filter(key -> key.kind() == WrappingKey.Kind.CUSTOMER).isPresent()) {
             throw S3Error.ACCESS_DENIED.because("the encryption setting of the bucket blocks keys of clients");
         }
-        // Without a key file, SSE-S3 leaves the data key unprotected. No header may put that in place of the
-        // bucket's key.
-        return asked.filter(key -> !key.isUnprotected() || rules.encryption().isEmpty())
-                .or(() -> byDefault(rules))
+        return asked.or(() -> byDefault(rules))
                 .<Encryption>map(wrapping -> new Encryption.Aes(wrapping, keys.newDataKey()))
                 .orElseGet(Encryption.None::new);
     }
@@ -47,8 +44,13 @@ public final class EncryptionKeys {
 
     private WrappingKey current(EncryptionRule rule) {
         return keys.current(rule)
-                .orElseThrow(() -> S3Error.KMS_NOT_FOUND.because("this node has no key '"
-                        + KeyNames.shown(rule.keyName()) + "'. Its operator names the keys in S3_KEY_FILE"));
+                .orElseThrow(
+                        () -> rule.isNamed()
+                                ? S3Error.KMS_NOT_FOUND.because(
+                                        "this node has no key '" + KeyNames.shown(rule.keyName())
+                                                + "'. Its operator names the keys in S3_KEY_FILE")
+                                : S3Error.NOT_IMPLEMENTED.because(
+                                        "the request or the bucket asks for SSE-S3, and this node has no encryption keys. Its operator names them in S3_KEY_FILE"));
     }
 
     /** Empty if the request leaves the choice to the bucket. */

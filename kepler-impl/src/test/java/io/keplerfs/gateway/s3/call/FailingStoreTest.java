@@ -56,6 +56,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Supplier;
+import javax.crypto.spec.SecretKeySpec;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -120,7 +121,7 @@ class FailingStoreTest {
                         noKeys,
                         () -> 0,
                         new Random(0),
-                        new WrappingKeys(Optional.empty(), new SplittableRandom(1)),
+                        keys(),
                         false)
                 .listen();
         client = new S3Client(URI.create("http://127.0.0.1:" + port), "", "");
@@ -164,6 +165,14 @@ class FailingStoreTest {
     private S3Answer after(Exception failure) {
         bucket = failedFuture(failure);
         return client.get("box").send();
+    }
+
+    private static WrappingKeys keys() {
+        WrappingKeys keys = new WrappingKeys(
+                Optional.of(() -> Map.of("default", List.of(new SecretKeySpec(new byte[32], "AES")))),
+                new SplittableRandom(1));
+        keys.loadOn(Runnable::run).join();
+        return keys;
     }
 
     @Test

@@ -9,6 +9,7 @@ import io.keplerfs.BucketInfo;
 import io.keplerfs.BucketSettings;
 import io.keplerfs.Notes;
 import io.keplerfs.base.encryption.KeyFile;
+import io.keplerfs.base.encryption.WrappingKey;
 import io.keplerfs.base.encryption.WrappingKeys;
 import io.keplerfs.gateway.s3.checksum.Checksum;
 import io.keplerfs.gateway.s3.checksum.ChecksumAlgorithm;
@@ -25,6 +26,7 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
 import java.util.SplittableRandom;
+import javax.crypto.spec.SecretKeySpec;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -67,10 +69,21 @@ class EncryptionKeysTest {
     }
 
     @Test
-    void whatWasWrittenWithoutAKeyFileStaysReadableWithOne() throws IOException {
-        Notes notes = writtenWith(new EncryptionKeys(new WrappingKeys(Optional.empty(), new SplittableRandom(1))));
+    void whatAnOlderReleaseHasWrittenWithoutAKeyFileStaysReadable() throws IOException {
+        WrappingKeys none = new WrappingKeys(Optional.empty(), new SplittableRandom(1));
+        WrappingKey open = new WrappingKey(WrappingKey.Kind.S3, "", new SecretKeySpec(new byte[32], "AES"));
+        Notes notes = new Encryption.Aes(open, none.newDataKey()).addTo(Notes.NONE);
 
+        assertThat(new EncryptionKeys(none).open(notes, Optional.empty())).isInstanceOf(Encryption.Aes.class);
         assertThat(keys(NEW).open(notes, Optional.empty())).isInstanceOf(Encryption.Aes.class);
+    }
+
+    @Test
+    void sseS3IsRefusedWithoutAKeyFile() {
+        EncryptionKeys keys = new EncryptionKeys(new WrappingKeys(Optional.empty(), new SplittableRandom(1)));
+
+        assertThatThrownBy(() -> writtenWith(keys)).hasMessageContaining("no encryption keys");
+        assertThatThrownBy(() -> keys.named("AES256", Optional.empty())).hasMessageContaining("no encryption keys");
     }
 
     @Test
