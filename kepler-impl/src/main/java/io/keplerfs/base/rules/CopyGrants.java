@@ -48,7 +48,14 @@ public enum CopyGrants implements UnaryOperator<Notes> {
                 return hasSameKey || !BucketRules.of(source).policy(sourceName).deniesByKey(sourceName) ? ALL : NONE;
             }
             CopyGrants counting = countingIn(sourceName, BucketRules.of(source));
-            return counting != NONE && BucketRules.of(target).block().blocksAcls() ? OF_USERS : counting;
+            // Only the owner of a bucket can publish in it.
+            boolean hasOtherOwner = !sourceName.equals(targetName)
+                    && !Objects.equals(
+                            source.notes().get(S3Notes.OWNER), target.notes().get(S3Notes.OWNER));
+            return counting != NONE
+                            && (hasOtherOwner || BucketRules.of(target).block().blocksAcls())
+                    ? OF_USERS
+                    : counting;
         });
     }
 

@@ -31,6 +31,7 @@ public final class AccessSettings {
         call.body().bytes(bytes -> {
             String text = policyText(bytes);
             boolean isPublic = parse(bucket, text).isPublic();
+            call.permissions().checkMayPublish(isPublic);
             SettingsUpdate.apply(
                     call,
                     settings -> {

@@ -28,6 +28,7 @@ public final class Acls {
         String owner = BucketAccess.ownerOf(call.bucketInfo().settings());
         withDocument(call, document -> {
             Acl acl = new AclReader(owner, owner, call.context().users()).fromHeadersOr(document, call.request());
+            call.permissions().checkMayPublish(acl.isPublic());
             SettingsUpdate.apply(
                     call,
                     settings -> {
@@ -60,6 +61,7 @@ public final class Acls {
                                     owner, access.owner(), call.context().users())
                             .fromHeadersOr(document, call.request());
                     access.checkNew(acl);
+                    call.permissions().checkMayPublish(acl.isPublic());
                     replaceOfObject(call, owner, acl);
                 }));
     }

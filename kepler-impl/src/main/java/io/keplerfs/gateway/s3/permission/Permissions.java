@@ -155,6 +155,7 @@ public final class Permissions {
      */
     public void checkNew(Notes object) {
         if (ObjectNote.ACL.in(object).isPresent()) {
+            checkMayPublish(access.aclOf(object).isPublic());
             Permissions acl = withoutVersion(Operation.PUT_OBJECT_ACL);
             if (access.aclOf(object).givesControlOnlyTo(access.owner(), access.ownerOf(object))) {
                 acl.checkNotDenied(acl.facts.action(), acl.facts);
@@ -165,6 +166,14 @@ public final class Permissions {
         if (ObjectNote.TAGS.in(object).isPresent()) {
             Permissions tags = withoutVersion(Operation.PUT_OBJECT_TAGGING).withNewTags(Tags.of(object));
             tags.require(Need.TO_DESCRIBE_NEW, key, tags.facts);
+        }
+    }
+
+    /** Only those who manage the bucket can open it, or an object in it, to the public. No grant and no Allow passes that on. */
+    public void checkMayPublish(boolean isPublic) {
+        if (isPublic && !isEntitled(Need.TO_MANAGE, Notes.NONE)) {
+            throw S3Error.ACCESS_DENIED.because("only the owner of " + bucket.name()
+                    + ", or a key with the rights read, write and buckets for it, can grant public access");
         }
     }
 

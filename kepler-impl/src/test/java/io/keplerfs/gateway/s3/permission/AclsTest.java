@@ -222,7 +222,7 @@ class AclsTest {
     @Test
     void enforcedOwnershipSwitchesAclsOffUntilItIsDeleted() {
         String bucket = ANN.newBucket("x-amz-grant-write", "id=bob");
-        BOB.put(bucket + "/a").header("x-amz-acl", "public-read").send().isOk();
+        BOB.put(bucket + "/a").send().isOk();
         putOwnership(bucket, "BucketOwnerEnforced").isError(S3Error.INVALID_BUCKET_ACL_WITH_OBJECT_OWNERSHIP);
         ANN.put(bucket + "?acl").header("x-amz-acl", "private").send().isOk();
 
@@ -238,7 +238,7 @@ class AclsTest {
 
         ANN.delete(bucket + "?ownershipControls").send().hasStatus(204);
         ANN.get(bucket + "?ownershipControls").send().isError(S3Error.OWNERSHIP_CONTROLS_NOT_FOUND);
-        ANONYMOUS.get(bucket + "/a").send().isOk();
+        BOB.get(bucket + "/a").send().isOk();
     }
 
     @Test

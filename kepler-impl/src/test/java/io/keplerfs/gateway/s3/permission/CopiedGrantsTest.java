@@ -128,7 +128,7 @@ class CopiedGrantsTest {
 
     @Test
     void aRepeatedRestoreClosesACopyWhoseOriginalWasClosed() throws IOException {
-        String restored = S3Client.newBucketName();
+        String restored = ANN.newVersionedBucket();
         PastFolder past = PastFolder.of(cluster(), source, "", Instant.now());
         past.restoreInto(restored, FolderOptions.defaults());
         ANONYMOUS.get(restored + "/secret/a").send().isOk();

@@ -5,6 +5,8 @@ import static io.keplerfs.gateway.s3.S3Cluster.ANONYMOUS;
 import static io.keplerfs.gateway.s3.S3Cluster.BOB;
 import static io.keplerfs.gateway.s3.protocol.S3Error.ACCESS_DENIED;
 
+import io.keplerfs.Piece;
+import io.keplerfs.PutOptions;
 import io.keplerfs.admin.Right;
 import io.keplerfs.admin.Rights;
 import io.keplerfs.gateway.s3.BucketPolicyTest;
@@ -33,9 +35,7 @@ class RightsOfWritesTest {
 
     @ParameterizedTest
     @CsvSource({
-        "PutObjectAcl, x-amz-acl public-read",
-        "PutObjectAcl, x-amz-acl authenticated-read",
-        "PutObjectAcl, x-amz-grant-read uri=http://acs.amazonaws.com/groups/global/AllUsers",
+        "PutObjectAcl, x-amz-grant-read id=ann",
         "PutObjectAcl, x-amz-grant-write-acp id=bob",
         "PutObjectTagging, x-amz-tagging a=b",
         "PutObjectLegalHold, x-amz-object-lock-legal-hold ON",
@@ -60,6 +60,38 @@ class RightsOfWritesTest {
 
         allow("PutObject", "GetObject", action);
         writes.forEach(write -> write.send().isOk());
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "x-amz-acl, public-read",
+        "x-amz-acl, authenticated-read",
+        "x-amz-grant-read, uri=http://acs.amazonaws.com/groups/global/AllUsers"
+    })
+    void noAllowLetsAnotherUserGrantPublicAccess(String header, String value) {
+        allow("*");
+        BOB.put(bucket + "/own").send().isOk();
+
+        List.of(
+                        BOB.put(bucket + "/a"),
+                        ANONYMOUS.put(bucket + "/a"),
+                        BOB.put(bucket + "/a").header("x-amz-copy-source", bucket + "/own"),
+                        BOB.post(bucket + "/a?uploads"),
+                        BOB.put(bucket + "/own?acl"),
+                        BOB.put(bucket + "?acl"))
+                .forEach(write -> write.header(header, value).send().isError(ACCESS_DENIED));
+        form(header, value).send().isError(ACCESS_DENIED);
+        ANN.put(bucket + "/a").header(header, value).send().isOk();
+    }
+
+    @Test
+    void aCopyFromTheBucketOfAnotherOwnerIsNotPublic() throws Exception {
+        String ofBob = BOB.newBucket();
+        BOB.put(ofBob + "/a").header("x-amz-acl", "public-read").send().isOk();
+
+        S3Cluster.cluster().bucket(bucket).join("a", List.of(Piece.of(ofBob, "a")), PutOptions.defaults());
+
+        ANONYMOUS.get(bucket + "/a").send().isError(ACCESS_DENIED);
     }
 
     private S3Client.Request form(String... fields) {
@@ -110,8 +142,9 @@ class RightsOfWritesTest {
         writer.put(bucket + "/a").header("x-amz-acl", "public-read").send().isError(ACCESS_DENIED);
         writer.put(bucket + "/a").header("x-amz-tagging", "a=b").send().isError(ACCESS_DENIED);
         writer.put(bucket + "/a").header("x-amz-acl", "private").send().isOk();
+        editor.put(bucket + "/a").header("x-amz-acl", "public-read").send().isError(ACCESS_DENIED);
         editor.put(bucket + "/a")
-                .headers("x-amz-acl", "public-read", "x-amz-tagging", "a=b")
+                .headers("x-amz-grant-read", "id=bob", "x-amz-tagging", "a=b")
                 .send()
                 .isOk();
     }
