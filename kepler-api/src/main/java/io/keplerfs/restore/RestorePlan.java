@@ -274,9 +274,9 @@ public final class RestorePlan {
         return appliesSettings;
     }
 
-    /** The notes of a file with only those grants that count for its original. */
+    /** The notes of a file with only those grants that count for its original, and without tags that no write takes. */
     public Notes countingGrants(Notes file) {
-        return access.notesOf(file);
+        return provider.withoutMalformedTags(access.notesOf(file));
     }
 
     /**

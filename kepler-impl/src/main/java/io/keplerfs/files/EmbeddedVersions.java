@@ -189,7 +189,7 @@ record EmbeddedVersions(String bucket, FileServices services, AsyncCalls calls)
         String key = seen.key();
         return calls.write(Demand.of(Demand.Kind.WRITE, TIMEOUT).named("", bucket, key), (write, call) -> {
             NameRules.checkFile(bucket, key);
-            NameRules.checkNotes(notes);
+            NameRules.checkChange(seen.notes(), notes);
             return requireWithDate(call.left())
                     .thenApply(record -> record.registerOf(bucket, key))
                     .thenCompose(register -> !change.rewraps() && FileRules.awaitsMove(seen, notes)

@@ -16,6 +16,7 @@ import io.keplerfs.backend.tcp.TcpTransport;
 import io.keplerfs.base.async.ClusterTime;
 import io.keplerfs.base.rules.BucketRules;
 import io.keplerfs.base.rules.CopyGrants;
+import io.keplerfs.base.s3.S3Names;
 import io.keplerfs.client.RemoteCluster;
 import io.keplerfs.node.host.IdRandom;
 import io.keplerfs.node.host.NodeThreads;
@@ -88,6 +89,11 @@ public final class NodeProvider implements KeplerProvider {
     @Override
     public Set<String> protectiveNotes(BucketSettings bucket) {
         return BucketRules.of(bucket).protectiveNotes();
+    }
+
+    @Override
+    public Notes withoutMalformedTags(Notes notes) {
+        return S3Names.withoutMalformedTags(notes);
     }
 
     @Override

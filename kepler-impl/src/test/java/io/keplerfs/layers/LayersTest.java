@@ -127,7 +127,7 @@ class LayersTest {
         layers.put("base.rules", List.of("base.async", "base.policy"));
         layers.put("base.encryption", List.of("base.async", "base.wire"));
         layers.put("base.notes", List.of("base.wire", "base.s3"));
-        layers.put("base.expiry", List.of("base.async", "base.wire"));
+        layers.put("base.expiry", List.of("base.async", "base.wire", "base.s3"));
         List<String> base =
                 List.of("base.async", "base.wire", "base.s3", "base.notes", "base.expiry", "base.policy", "base.rules");
         layers.put("backend.swim", with(base, "base.net"));

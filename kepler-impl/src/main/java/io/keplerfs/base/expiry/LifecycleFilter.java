@@ -1,9 +1,7 @@
 package io.keplerfs.base.expiry;
 
-import com.google.gson.JsonObject;
 import io.keplerfs.FileInfo;
-import io.keplerfs.base.wire.JsonTrees;
-import io.keplerfs.text.S3Notes;
+import io.keplerfs.base.s3.S3Names;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
@@ -37,10 +35,7 @@ public record LifecycleFilter(
     }
 
     private boolean hasTags(FileInfo file) {
-        JsonObject stored = JsonTrees.parse(file.notes().pairs().getOrDefault(S3Notes.TAGS, "{}"))
-                .getAsJsonObject();
-        return tags.stream()
-                .allMatch(tag -> stored.has(tag.getKey())
-                        && stored.get(tag.getKey()).getAsString().equals(tag.getValue()));
+        Map<String, String> stored = S3Names.tagsOf(file.notes());
+        return tags.stream().allMatch(tag -> tag.getValue().equals(stored.get(tag.getKey())));
     }
 }

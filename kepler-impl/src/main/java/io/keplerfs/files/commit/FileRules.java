@@ -214,7 +214,7 @@ public final class FileRules {
         Map<String, String> pairs = new HashMap<>(Maps.filterKeys(present.pairs(), isKept::test));
         pairs.putAll(Maps.filterKeys(sent.pairs(), name -> !isKept.test(name) || AttributeNotes.isOfFileSystem(name)));
         Notes notes = new Notes(sent.tag(), pairs, sent.hold());
-        NameRules.checkNotes(notes);
+        NameRules.checkChange(present, notes);
         return notes;
     }
 
@@ -247,7 +247,7 @@ public final class FileRules {
         FileInfo file = version.info(state.key);
         Map<String, String> old = file.notes().pairs();
         Notes notes = change.edit().apply(file);
-        NameRules.checkNotes(notes);
+        NameRules.checkChange(file.notes(), notes);
         Holds.requireAllowed(state.bucket, notes);
         if (!change.rewraps()
                 && !Objects.equals(old.get(S3Notes.ENCRYPTION), notes.pairs().get(S3Notes.ENCRYPTION))) {

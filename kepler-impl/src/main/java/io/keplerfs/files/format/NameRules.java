@@ -9,8 +9,10 @@ import io.keplerfs.ListOptions;
 import io.keplerfs.Notes;
 import io.keplerfs.Piece;
 import io.keplerfs.PutOptions;
+import io.keplerfs.base.s3.S3Names;
 import io.keplerfs.base.wire.BucketNames;
 import io.keplerfs.text.Excerpt;
+import io.keplerfs.text.S3Notes;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -94,11 +96,24 @@ public final class NameRules {
     }
 
     public static void checkNotes(Notes notes) throws InvalidRequestException {
+        checkChange(Notes.NONE, notes);
+    }
+
+    /** Tags that stay as they are pass, so that a malformed note of an older release keeps no hold and no rewrap from its file. */
+    public static void checkChange(Notes before, Notes notes) throws InvalidRequestException {
         if (notes.tag().length() > Notes.MAX_TAG_LENGTH) {
             throw new InvalidRequestException(
                     "the tag has " + notes.tag().length() + " characters, allowed are " + Notes.MAX_TAG_LENGTH);
         }
         checkNotes("the notes", notes.pairs(), utf8Length("tag", notes.tag()), Notes.MAX_BYTES);
+        String tags = notes.pairs().get(S3Notes.TAGS);
+        if (tags != null
+                && !tags.equals(before.pairs().get(S3Notes.TAGS))
+                && S3Names.tagsIn(tags).isEmpty()) {
+            throw new InvalidRequestException(
+                    "the note " + S3Notes.TAGS
+                            + " must be a JSON object whose values are texts, such as {\"team\":\"sales\"}. Correct or remove it");
+        }
     }
 
     public static void checkSettings(BucketSettings before, BucketSettings next) throws InvalidRequestException {

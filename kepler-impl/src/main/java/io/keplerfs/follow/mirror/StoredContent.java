@@ -17,6 +17,7 @@ import io.keplerfs.Piece;
 import io.keplerfs.PutOptions;
 import io.keplerfs.base.encryption.CopyNotes;
 import io.keplerfs.base.rules.BucketRules;
+import io.keplerfs.base.s3.S3Names;
 import io.keplerfs.text.S3Notes;
 import java.io.IOException;
 import java.io.InputStream;
@@ -38,7 +39,12 @@ record StoredContent(FileSnapshot file, Site.Description description) implements
                 .map(part -> new Site.Part(part.number(), part.sizeBytes(), part.tag()))
                 .toList();
         return new StoredContent(
-                file, new Site.Description(info.contentType(), info.metadata(), notes.withHold(Hold.NONE), parts));
+                file,
+                new Site.Description(
+                        info.contentType(),
+                        info.metadata(),
+                        S3Names.withoutMalformedTags(notes).withHold(Hold.NONE),
+                        parts));
     }
 
     /** The current version. Empty if the file does not exist. */

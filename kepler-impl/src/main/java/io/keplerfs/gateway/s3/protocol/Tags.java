@@ -1,11 +1,8 @@
 package io.keplerfs.gateway.s3.protocol;
 
 import com.google.common.collect.ImmutableSortedMap;
-import com.google.common.collect.Maps;
-import com.google.gson.JsonElement;
 import io.keplerfs.Notes;
 import io.keplerfs.base.s3.S3Names;
-import io.keplerfs.base.wire.JsonTrees;
 import io.keplerfs.text.Xml;
 import java.util.HashMap;
 import java.util.List;
@@ -43,11 +40,7 @@ public record Tags(ImmutableSortedMap<String, String> values) {
     }
 
     public static Tags of(Notes notes) {
-        Map<String, JsonElement> stored = ObjectNote.TAGS
-                .in(notes)
-                .map(json -> JsonTrees.members(JsonTrees.parse(json).getAsJsonObject()))
-                .orElse(Map.of());
-        return new Tags(ImmutableSortedMap.copyOf(Maps.transformValues(stored, JsonElement::getAsString)));
+        return new Tags(ImmutableSortedMap.copyOf(S3Names.tagsOf(notes)));
     }
 
     private static Tags checked(List<S3Request.Parameter> given, int most) {

@@ -87,7 +87,7 @@ class NoteRightsTest {
                 new PathChange.Move("renamed", false),
                 new PathChange.Delete(),
                 new PathChange.SetAttributes(Map.of("nio-owner", "ann")))) {
-            embedded.put("path", CONTENT, PUT.withNotes(OWN.with("s3.tags", "a=b")));
+            embedded.put("path", CONTENT, PUT.withNotes(OWN.with("s3.tags", "{\"a\":\"b\"}")));
             for (Right only : List.of(Right.READ, Right.WRITE)) {
                 InnerBucket bucket =
                         InnerBucket.of(clientWith(only).bucket("held")).orElseThrow();
