@@ -1,5 +1,6 @@
 package io.keplerfs.backend.disk;
 
+import io.keplerfs.backend.disk.log.LogTail;
 import io.keplerfs.backend.disk.directory.DataDirectory;
 import io.keplerfs.backend.disk.log.CommitLog;
 import io.keplerfs.backend.disk.log.LogEntry;
@@ -21,7 +22,8 @@ import java.util.function.Consumer;
  *
  * <p>The writer begins a group only when the one before is durable. So a power cut can tear only the last group, which nobody
  * was told of. Damage that is followed by a later group has hit an acknowledged one, and the replay refuses to go on. The
- * padding of the open segment is no later group.
+ * padding of the open segment is no later group. The replay also refuses a last group that is damaged and not just torn, see {@link
+ * LogTail}.
  */
 final class LogReplay {
     private final Path root;
@@ -80,7 +82,8 @@ final class LogReplay {
             long fileEnd = LogSpan.startOf(number) + Files.size(file);
             long writtenEnd = LogSpan.startOf(number) + LogFile.unpaddedBytes(file);
             LogFile.read(file, LogSpan.offset(next), (entry, span) -> visit(entry, span, writtenEnd));
-            if (number < last && fileEnd > Math.max(end, LogSpan.startOf(number))) {
+            long whole = Math.max(end, LogSpan.startOf(number));
+            if (fileEnd > whole && (number < last || !LogTail.isTorn(file, whole))) {
                 throw damaged();
             }
         }

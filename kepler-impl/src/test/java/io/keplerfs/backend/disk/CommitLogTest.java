@@ -327,22 +327,17 @@ class CommitLogTest {
     }
 
     @Test
-    void damageInAnyByteBeforeTheLastGroupIsRefusedAndInTheLastOneCountsAsTorn() throws IOException {
+    void damageInAnyByteIsRefused() throws IOException {
         try (DiskStore store = open()) {
             put(store, row(1, 5, "one"));
-            long last = logBytes();
             put(store, row(2, 5, "two"));
             Path killed = copyOf(root());
             Path segment = segments(killed).get(0);
             for (long at = 0; at < logBytes(); at++) {
                 flip(segment, at);
-                if (at < last) {
-                    assertThatThrownBy(() -> LogReplay.check(killed, startOfLog(root()), Schema.version()))
-                            .as("byte %s", at)
-                            .hasMessageContaining("is damaged");
-                } else {
-                    LogReplay.check(killed, startOfLog(root()), Schema.version());
-                }
+                assertThatThrownBy(() -> LogReplay.check(killed, startOfLog(root()), Schema.version()))
+                        .as("byte %s", at)
+                        .hasMessageContaining("is damaged");
                 flip(segment, at);
             }
             flip(segment, 20);
@@ -357,7 +352,7 @@ class CommitLogTest {
             byte[] log = Files.readAllBytes(segments(root()).get(0));
             put(store, new RegisterRow(key(2), Ballot.ZERO, new Ballot(5, NODE), log, new byte[0]));
             Path killed = copyOf(root());
-            flip(segments(killed).get(0), log.length);
+            LogFixture.zero(segments(killed).get(0), log.length, (log.length / 512 + 1) * 512);
 
             try (DiskStore restarted = LogFixture.reopen(killed)) {
                 assertThat(values(restarted)).containsOnlyKeys("key-1");

@@ -114,7 +114,7 @@ class PaddedLogTest {
     @Test
     @Tag("long")
     @Tag("busy")
-    void damageBeforeTheLastGroupIsRefusedAndInTheLastOneCountsAsTorn() throws IOException {
+    void damageInAnyGroupIsRefusedAndInThePaddingIsNot() throws IOException {
         store.close();
         disk.setTotalBytes(LogFixture.TINY_DISK);
         store = DiskStore.open(DiskFixture.withoutCheckpoints(root), disk);
@@ -129,7 +129,7 @@ class PaddedLogTest {
 
         for (long at = 0; at < LogFile.unpaddedBytes(segment) + 10; at++) {
             flip(damaged, at);
-            if (at < last) {
+            if (at < LogFile.unpaddedBytes(segment)) {
                 assertThatThrownBy(() -> LogReplay.check(killed, start, Schema.version()))
                         .as("byte %s", at)
                         .hasMessageContaining("is damaged");

@@ -18,7 +18,9 @@ import static io.keplerfs.backend.disk.LogFixture.values;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.keplerfs.backend.disk.log.CommitLog;
 import io.keplerfs.backend.disk.log.LogFile;
+import io.keplerfs.backend.disk.log.LogSpan;
 import io.keplerfs.backend.disk.tables.RegisterCache;
 import io.keplerfs.backend.disk.tables.SqlConnection;
 import io.keplerfs.sim.Patch;
@@ -66,11 +68,14 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * Cuts the power before every step that a store takes on its disk. Each cut is a copy of the directory that has lost or torn
- * what was not synced. A store must start from it with all tables as they were before or after the running call.
+ * what was not synced. A store must start from it with all tables as they were before or after the running call. After
+ * each call, another copy gets a damaged byte at the end of its log, which must not pass for a torn write.
  */
 @Tag("long")
 @Tag("busy")
 class PowerCutTest {
+    private static final int SECTOR = 512;
+
     @TempDir
     private Path home;
 
@@ -80,6 +85,7 @@ class PowerCutTest {
 
     private RecordingDisk disk;
     private boolean padded;
+    private int damagedLogs;
 
     @BeforeEach
     void makeDisk() {
@@ -92,6 +98,7 @@ class PowerCutTest {
 
     private final List<Path> cuts = new CopyOnWriteArrayList<>();
     private final Random random = new Random(1);
+    private final Random damage = new Random(2);
 
     /** Without its write-ahead log, meta.db is as its last checkpoint has synced it. */
     private void cutThePower(boolean keepWal) {
@@ -115,10 +122,35 @@ class PowerCutTest {
         switch (size == synced ? 0 : random.nextInt(padded ? 6 : 4)) {
             case 1 -> LogFixture.cut(segment, synced);
             case 2 -> LogFixture.cut(segment, random.nextLong(synced, size));
-            case 3 -> flip(segment, random.nextLong(synced, size));
-            case 4 -> LogFixture.zero(segment, synced, random.nextLong(synced, size));
-            case 5 -> LogFixture.zero(segment, random.nextLong(synced, size), size);
+            case 3 -> loseSectors(segment, synced, random.nextLong(synced, size), 1);
+            case 4 -> loseSectors(segment, synced, synced, random.nextInt(1, 20));
+            case 5 -> loseSectors(segment, synced, random.nextLong(synced, size), Integer.MAX_VALUE);
             default -> {}
+        }
+    }
+
+    /** Puts sectors back to what they held at the last sync, beginning with the one that has this byte. */
+    private static void loseSectors(Path segment, long synced, long at, long count) throws IOException {
+        long first = at / SECTOR * SECTOR;
+        LogFixture.zero(segment, Math.max(synced, first), Math.min(Files.size(segment), first + count * SECTOR));
+    }
+
+    /** Damages the part of the log that meta.db lacks, and in half of the cases its very last bytes. */
+    private void damageTheEndOfTheLog() throws IOException {
+        Path copy = copyOf(root());
+        Path segment = segments(copy).get(segments(copy).size() - 1);
+        long size = LogFile.unpaddedBytes(segment);
+        long replayed;
+        try (ReadOnlyDatabase database = ReadOnlyDatabase.open(copy.resolve("meta.db"))) {
+            long known = database.number(CommitLog.POSITION) - LogSpan.startOf(LogFile.number(segment));
+            replayed = size - Math.max(0, known);
+        }
+        if (replayed > 0) {
+            flip(segment, size - 1 - damage.nextLong(Math.min(replayed, damage.nextBoolean() ? 30 : 8_000)));
+            assertThatThrownBy(() -> LogFixture.reopen(copy).close())
+                    .as("a start with a damaged log")
+                    .hasMessageContaining("would break its promises");
+            damagedLogs++;
         }
     }
 
@@ -133,7 +165,9 @@ class PowerCutTest {
     @Tag("gate")
     @Tag("seeds")
     void everyTableKeepsWhatWasAcknowledgedInALongRun() throws IOException {
-        random.setSeed(Seeds.one(1));
+        long seed = Seeds.one(1);
+        random.setSeed(seed);
+        damage.setSeed(~seed);
         run(100);
     }
 
@@ -185,7 +219,9 @@ class PowerCutTest {
                 checkCuts(List.of(before, dump(store)));
                 cutThePower(false);
                 checkCuts(List.of(dump(store)));
+                damageTheEndOfTheLog();
             }
+            assertThat(damagedLogs).isPositive();
             assertThat(LogFile.number(segments(root()).get(0)))
                     .as("the cleaner has worked")
                     .isGreaterThan(1);
@@ -271,7 +307,7 @@ class PowerCutTest {
     }
 
     private void change(Store.Transaction tables, int call, ChunkId chunk) {
-        tables.putRegister(row(call % 2, call, text("often replaced " + call, 6_000)));
+        tables.putRegister(row(call % 2, call, text("often replaced " + call + "\0".repeat(call % 3 * 700), 6_000)));
         tables.putRegister(row(2 + random.nextInt(12), call, text("value " + call, 20 + random.nextInt(1_000))));
         RegisterRow old = tables.register(key(random.nextInt(14)));
         tables.putRegister(

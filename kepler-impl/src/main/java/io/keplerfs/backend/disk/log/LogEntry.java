@@ -24,6 +24,7 @@ import org.jspecify.annotations.Nullable;
  * body: u8 1 accepted       register, ballot, value: the rest
  *          3 fast           register, uuid id, ballot, value: the rest
  *          5 obsolete       long position
+ *          5 zero sectors   long count, negated. No value has such a position, so readers that lack this entry ignore it
  *          6 statement      uint number, text SQL, list of (u8 0 uint | u8 1 long | u8 2 text | u8 3 bytes)
  *          7 digest change  uint cell, long high, long low
  *          8 digest flush
@@ -76,6 +77,9 @@ public sealed interface LogEntry {
     /** Tells a rebuild that the value at this position was replaced, moved or removed. */
     record Obsolete(long position) implements LogEntry {}
 
+    /** The group had so many sectors of zeros before this entry when it was written. See {@link LogTail}. */
+    record ZeroSectors(long count) implements LogEntry {}
+
     /**
      * A statement that has changed rows.
      *
@@ -113,6 +117,8 @@ public sealed interface LogEntry {
             out.u8(FAST).register(it.key()).version(it.id()).ballot(it.ballot());
         } else if (this instanceof Obsolete it) {
             out.u8(OBSOLETE).int64(it.position());
+        } else if (this instanceof ZeroSectors it) {
+            out.u8(OBSOLETE).int64(-it.count());
         } else if (this instanceof Statement it) {
             out.u8(STATEMENT).uint(it.number()).text(it.text()).list(it.values(), LogEntry::writeColumn);
         } else if (this instanceof DigestChange it) {
@@ -147,7 +153,10 @@ public sealed interface LogEntry {
         LogEntry entry = switch (kind) {
             case ACCEPTED -> new Accepted(in.register(), in.ballot(), in.raw(in.remaining()));
             case FAST -> new Fast(in.register(), in.version(), in.ballot(), in.raw(in.remaining()));
-            case OBSOLETE -> new Obsolete(in.int64());
+            case OBSOLETE -> {
+                long number = in.int64();
+                yield number < 0 ? new ZeroSectors(-number) : new Obsolete(number);
+            }
             case STATEMENT -> new Statement(in.uint(), in.text(), in.list(LogEntry::readColumn));
             case DIGEST_CHANGE -> new DigestChange(in.uint(), new Digest(in.int64(), in.int64()));
             case DIGEST_FLUSH -> new DigestFlush();
