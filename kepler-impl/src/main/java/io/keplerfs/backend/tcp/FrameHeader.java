@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
  *     16      4  B, length of the body, 0 to 64 MiB, of a failure 0. On the control lane H + B is at most 4 MiB
  *     20      4  CRC-32C of the 20 bytes above and the head
  *     24      H  head, of a failure its reason in UTF-8
- *   24+H      B  body, not covered by the checksum. An owner checks the chunks that it stores, and TLS those that are read
+ *   24+H      B  body, not covered by the checksum. Only chunks travel in it, and their heads have a CRC or a hash
  * </pre>
  *
  * Requests travel from the side that opened the connection, answers and failures to it.

@@ -128,7 +128,7 @@ record ChunkClient(Rpc rpc, long stage) {
         return hasBytes(at, chunk, receipt).thenAccept(stored -> {});
     }
 
-    /** Reads a part of a chunk. Fails with {@link MissingChunkException} if the node has no good copy. */
+    /** Reads a part of a chunk, and checks that it has arrived intact. Fails with {@link MissingChunkException} if the node has no good copy. */
     CompletableFuture<LentBuffer> get(NodeId from, ChunkId chunk, int offset, int length, boolean verify) {
         WireWriter head = MessageKind.CHUNK_GET
                 .request()
@@ -137,7 +137,8 @@ record ChunkClient(Rpc rpc, long stage) {
                 .uint(length)
                 .bool(verify);
         return rpc.call(from, Lane.BULK, head.toMessage(), BULK_SILENCE).thenCompose(answer -> {
-            int code = new WireReader(answer.head()).u8();
+            WireReader in = new WireReader(answer.head());
+            int code = in.u8();
             if (code == ChunkMessages.UNREADABLE) {
                 return failedFuture(new UnreadableChunkException(chunk, new IOException("its disk reports an error")));
             } else if (code == ChunkMessages.MISSING) {
@@ -147,7 +148,12 @@ record ChunkClient(Rpc rpc, long stage) {
                 return failedFuture(new MalformedMessageException(
                         from + " sent " + answer.body().remaining() + " bytes instead of " + length));
             }
-            return completedFuture(new LentBuffer(answer.body(), answer.onRelease()));
+            LentBuffer bytes = new LentBuffer(answer.body(), answer.onRelease());
+            if (in.remaining() > 0 && in.int64() != ChunkMessages.crcOf(answer.body(), chunk, offset)) {
+                bytes.release();
+                return failedFuture(new IOException("the bytes from " + from + " were damaged on the network"));
+            }
+            return completedFuture(bytes);
         });
     }
 }

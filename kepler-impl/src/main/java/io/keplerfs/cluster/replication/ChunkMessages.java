@@ -1,5 +1,8 @@
 package io.keplerfs.cluster.replication;
 
+import io.keplerfs.values.ChunkId;
+import java.util.zip.CRC32C;
+import java.nio.ByteBuffer;
 import io.keplerfs.base.wire.WireWriter;
 import io.keplerfs.spi.Message;
 
@@ -12,8 +15,8 @@ import io.keplerfs.spi.Message;
  * pin stored u8 kind | pin | list of chunk                            -> for each chunk u8 1, 0 or 2, as above
  * put      u8 kind | chunk | bool new | if new: pin | crc              -> u8 1 stored, 2 or 3 as above
  *          body: the bytes
- * get      u8 kind | chunk | uint offset | uint length | bool verify   -> u8 0 here (body: the bytes), 1 missing,
- *                                                                            2 read error
+ * get      u8 kind | chunk | uint offset | uint length | bool verify   -> u8 0 here | long crc (body: the bytes)
+ *                                                                         u8 1 missing, 2 read error
  * unpin    u8 kind | list of uuid upload                               -> for each u8 0 all are released, 1 more are left: ask again
  * confirm  u8 kind | list of uuid upload                               -> for each u8 0
  * state    u8 kind | list of uuid upload                               -> for each u8 0 unknown, 1 confirmed, 2 released
@@ -26,6 +29,9 @@ import io.keplerfs.spi.Message;
  *
  * <p>The answers to pin, pin stored and put are <em>receipts</em>. They end with {@code long stage}, which the node had entered when
  * all was durable.
+ *
+ * <p>The {@code crc} of a get is the CRC-32C of the body, followed by the chunk's id and the offset. A node omits it in an answer to
+ * itself, and a node of the last release sends none.
  *
  * <p>The request "pin stored" names up to 1,000 chunks.
  */
@@ -41,6 +47,14 @@ final class ChunkMessages {
     static final int MORE_LEFT = 1;
 
     private ChunkMessages() {}
+
+    /** The checksum in the answer to a get. It also shows that the bytes are those that were asked for. */
+    static long crcOf(ByteBuffer body, ChunkId chunk, int offset) {
+        CRC32C crc = new CRC32C();
+        crc.update(body.duplicate());
+        crc.update(new WireWriter().chunk(chunk).uint(offset).toBuffer());
+        return crc.getValue();
+    }
 
     static Message code(int value) {
         return new WireWriter().u8(value).toMessage();

@@ -265,8 +265,13 @@ public final class ChunkServer {
         }
         LentBuffer buffer = BufferPool.SHARED.take(length);
         return read(chunk, offset, buffer.bytes(), verify)
-                .thenApply(bytes ->
-                        new Message(ChunkMessages.code(ChunkMessages.FOUND).head(), bytes, buffer.onRelease()))
+                .thenApply(bytes -> {
+                    WireWriter found = new WireWriter().u8(ChunkMessages.FOUND);
+                    if (!from.equals(rpc.self())) {
+                        found.int64(ChunkMessages.crcOf(bytes, chunk, offset));
+                    }
+                    return new Message(found.toBuffer(), bytes, buffer.onRelease());
+                })
                 .exceptionallyCompose(failure -> {
                     buffer.release();
                     return failedFuture(failure);

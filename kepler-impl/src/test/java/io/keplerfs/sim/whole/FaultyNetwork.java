@@ -44,11 +44,15 @@ public final class FaultyNetwork {
         /** Probability that a request arrives long after its caller has given up. */
         public double late;
 
+        /** Probability that a bit flips in a body between two nodes. The real transport checks only the heads. */
+        public double damage;
+
         public double maxDelayMillis = 1;
 
         void clear() {
             reset = 0;
             late = 0;
+            damage = 0;
             maxDelayMillis = 1;
         }
     }
@@ -209,6 +213,16 @@ public final class FaultyNetwork {
         return (long) (millis * 1e6);
     }
 
+    private Message damageSometimes(Message copy) {
+        ByteBuffer body = copy.body();
+        if (body.hasRemaining() && happens(networkFaults.damage)) {
+            world.count("damaged bodies");
+            int at = random.nextInt(body.remaining());
+            body.put(at, (byte) (body.get(at) ^ 1 << random.nextInt(Byte.SIZE)));
+        }
+        return copy;
+    }
+
     private static Message copy(Message message) {
         return new Message(copy(message.head()), copy(message.body()));
     }
@@ -312,7 +326,7 @@ public final class FaultyNetwork {
             });
             NodeId to = machineAt(peer.host());
             departures.leaves(id, to, request.head().get(request.head().position()), request.body());
-            Message sent = copy(request);
+            Message sent = damageSometimes(copy(request));
             if (random.nextDouble() < networkFaults.reset) {
                 world.count("connections reset");
                 life.schedule(Duration.ofMillis(random.nextInt(1, 400)), () -> refuse(answer, request, true, "reset"));
@@ -386,7 +400,7 @@ public final class FaultyNetwork {
                     fail("the answer has " + response.head().remaining() + " bytes");
                     return;
                 }
-                Message back = copy(response);
+                Message back = damageSometimes(copy(response));
                 give(back, () -> {
                     note(id, from.id, " < ", kind, back);
                     watcher.arrives(id, kind, true, back);
