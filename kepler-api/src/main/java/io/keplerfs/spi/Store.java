@@ -93,11 +93,11 @@ public interface Store extends AutoCloseable {
 
     /**
      * As {@link #writeChunk}, for bytes that the store need not hash. This node or another one has computed the id from them, and
-     * this node has just checked by a CRC-32C that they are unchanged. Most chunks of uploads arrive here. Samples of them, and all
-     * copies that repair makes, go to {@code writeChunk}.
+     * this node has just checked by a CRC-32C that they are unchanged. Most chunks of uploads arrive here. Samples of them, and the
+     * copies that repair makes of chunks with a right id, go to {@code writeChunk}.
      *
-     * <p>The id can still be wrong if that node has miscalculated it. A store that accepts such bytes must find them when {@link
-     * #readChunk} verifies the hash. The default hashes the bytes, which is safe and slower.
+     * <p>The id can still be wrong if that node has miscalculated it. A store that accepts such bytes must keep them, and
+     * report them when {@link #readChunk} verifies the hash. The default hashes the bytes, which is safe and slower.
      */
     default CompletableFuture<Void> writeHashedChunk(ChunkId id, ByteBuffer bytes) {
         return writeChunk(id, bytes);
@@ -105,7 +105,8 @@ public interface Store extends AutoCloseable {
 
     /**
      * Reads part of a chunk and checks it: the CRC-32C of each 64 KiB piece touched, and with {@code verifyHash} the SHA-256 of
-     * the whole chunk. A copy that fails goes to the quarantine. Fails with {@link MissingChunkException} if there is no good
+     * the whole chunk. A copy that fails a CRC goes to the quarantine. One that fails only the hash stays until a write replaces it,
+     * and the read fails with {@link WrongHashException}. Fails with {@link MissingChunkException} if there is no good
      * copy here, with {@link UnreadableChunkException} after a read error, and with another IOException if the store is busy or
      * has failed. The store does not use the buffer after the future is done.
      *
@@ -116,14 +117,14 @@ public interface Store extends AutoCloseable {
 
     /**
      * Whether there is a good copy here, for an upload that would rely on it instead of sending its bytes. Checks at least the
-     * length of the copy, and its hash unless that was checked in the last {@link #TRUSTED_FOR}. A copy that fails goes to the
-     * quarantine. A copy that gives its second read error is not whole, but stays until {@link #writeChunk} replaces it. Fails
+     * length of the copy, and its hash unless that was checked in the last {@link #TRUSTED_FOR}. A damaged copy goes to the
+     * quarantine. A copy with a wrong hash or a second read error is not whole, but stays until {@link #writeChunk} replaces it. Fails
      * with an IOException if the answer is not certain.
      */
     default CompletableFuture<Boolean> isWhole(ChunkId chunk) {
         return readChunk(chunk, 0, ByteBuffer.allocate(0), true).handle((bytes, failure) -> {
             Throwable cause = failure instanceof CompletionException ? failure.getCause() : failure;
-            if (cause != null && !(cause instanceof MissingChunkException)) {
+            if (cause != null && !(cause instanceof MissingChunkException || cause instanceof WrongHashException)) {
                 throw new CompletionException(cause);
             }
             return cause == null;

@@ -291,10 +291,12 @@ final class SetAsideContents implements SetAsideFiles.Contents {
     }
 
     private CompletableFuture<Void> fetch(ChunkRef chunk, Pin pin) {
-        return unlessLost(reader.readWhole(chunk, pin, PutOptions.DEFAULT_TIMEOUT))
-                .thenCompose(bytes -> {
-                    if (bytes.isPresent()) {
-                        return store.writeChunk(chunk.id(), bytes.get());
+        return unlessLost(reader.fetchWhole(chunk, pin, PutOptions.DEFAULT_TIMEOUT))
+                .thenCompose(copy -> {
+                    if (copy.isPresent()) {
+                        return copy.get()
+                                .chunk()
+                                .writeTo(store, copy.get().bytes().copyAndRelease());
                     }
                     gone.add(chunk.id());
                     return completedFuture(null);

@@ -48,6 +48,7 @@ record HealthService(
         Supplier<String> keyProblem,
         Supplier<String> otherClusters,
         Supplier<Optional<String>> mergeConflicts,
+        Supplier<Optional<String>> wrongHashes,
         LongSupplier ownMissingFiles)
         implements HealthCheck {
     /** A loop that stands still for so long is unlikely to go on. */
@@ -274,7 +275,8 @@ record HealthService(
 
     /** The node stays ready and redundant, because no wait brings these files back. */
     private NodeHealth withLosses(NodeHealth own) {
-        return Stream.concat(views.forcedLoss().stream(), mergeConflicts.get().stream())
+        return Stream.of(views.forcedLoss(), mergeConflicts.get(), wrongHashes.get())
+                .flatMap(Optional::stream)
                 .reduce((one, other) -> one + "; " + other)
                 .map(loss -> new NodeHealth(
                         own.live(), own.ready(), own.writableShare(), own.redundant(), own.reason() + "; " + loss, ""))

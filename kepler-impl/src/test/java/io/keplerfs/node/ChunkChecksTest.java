@@ -5,9 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import io.keplerfs.Bucket;
-import io.keplerfs.CorruptFileException;
 import io.keplerfs.Durability;
-import io.keplerfs.FileSnapshot;
 import io.keplerfs.GetOptions;
 import io.keplerfs.InMemoryNetwork;
 import io.keplerfs.KeplerCluster;
@@ -15,11 +13,12 @@ import io.keplerfs.KeplerNode;
 import io.keplerfs.KeplerOptions;
 import io.keplerfs.PutOptions;
 import io.keplerfs.UnavailableException;
-import io.keplerfs.admin.ClusterRepair;
+import io.keplerfs.spi.ForwardingStore;
 import io.keplerfs.spi.ForwardingTransport;
 import io.keplerfs.spi.Lane;
 import io.keplerfs.spi.Message;
 import io.keplerfs.spi.Peer;
+import io.keplerfs.values.ChunkId;
 import io.keplerfs.values.RepairJob;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -34,11 +33,12 @@ import java.security.Provider;
 import java.security.Security;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
+import java.util.function.IntPredicate;
 import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -54,6 +54,7 @@ class ChunkChecksTest {
     private static final PutOptions ALL = PutOptions.defaults().withDurability(Durability.ALL);
 
     private final List<KeplerNode> nodes = new ArrayList<>();
+    private final AtomicBoolean spoilsNextReplica = new AtomicBoolean();
     private volatile boolean damagesChunks;
     private KeplerCluster remote;
 
@@ -72,6 +73,13 @@ class ChunkChecksTest {
                     .seeds(i == 0 ? new String[0] : new String[] {"127.0.0.1:4000"})
                     .httpPort(0)
                     .chunkSizeBytes(DiskCluster.CHUNK)
+                    .wrapStore(store -> new ForwardingStore(store) {
+                        @Override
+                        public CompletableFuture<Void> writeHashedChunk(ChunkId id, ByteBuffer bytes) {
+                            boolean spoils = spoilsNextReplica.getAndSet(false);
+                            return super.writeHashedChunk(id, spoils ? ByteBuffer.allocate(bytes.remaining()) : bytes);
+                        }
+                    })
                     .wrapTransport(transport -> new ForwardingTransport(transport) {
                         @Override
                         public CompletableFuture<Message> call(Peer to, Lane lane, Message request, Duration timeout) {
@@ -137,65 +145,115 @@ class ChunkChecksTest {
         }
     }
 
-    /** Follows the steps of L100 in docs/reference/known-limitations.md. */
-    @Test
-    void aFileWithMiscalculatedHashesIsRecoveredFromTheQuarantine() throws IOException {
-        byte[] content = DiskCluster.content(2, 6);
-        Bucket bucket = clients().get(0);
-        Provider faulty = new FaultyProcessor();
+    /** The second and the fifth chunk get a wrong id. */
+    private void putWithWrongHashes(Bucket bucket, byte[] content) throws IOException {
+        AtomicInteger chunks = new AtomicInteger();
+        Provider faulty = new FaultyProcessor(bytes -> bytes == DiskCluster.CHUNK && chunks.incrementAndGet() % 3 == 2);
         Security.insertProviderAt(faulty, 1);
         try {
             bucket.put("file", content, ALL);
         } finally {
             Security.removeProvider(faulty.getName());
         }
-        assertThat(bucket.get("file")).as("before the scrub").isEqualTo(content);
-        ClusterRepair repair = nodes.get(0).cluster().admin().repair();
-        repair.start(RepairJob.SCRUB);
+    }
+
+    @Test
+    void aFileWithMiscalculatedHashesSurvivesTheScrubAndHealthNamesIt() throws IOException {
+        byte[] content = DiskCluster.content(2, 6);
+        Bucket bucket = clients().get(0);
+        putWithWrongHashes(bucket, content);
+
+        nodes.get(0).cluster().admin().repair().start(RepairJob.SCRUB);
+
+        await().atMost(DiskCluster.PATIENCE)
+                .untilAsserted(() -> assertThat(nodes)
+                        .allSatisfy(node -> assertThat(node.health().reason())
+                                .contains("files/file is stored under a wrong hash")));
+        assertThatThrownBy(() -> readVerified(bucket)).hasMessageContaining("miscalculated");
+        for (int node = 0; node < 3; node++) {
+            assertThat(nodes.get(node).cluster().bucket("files").get("file")).isEqualTo(content);
+            assertThat(root.resolve("n" + node).resolve("quarantine")).isEmptyDirectory();
+        }
+        bucket.put("file", content, ALL);
+        assertThat(readVerified(bucket)).isEqualTo(content);
+    }
+
+    private static byte[] readVerified(Bucket bucket) throws IOException {
+        try (InputStream verified = bucket.open("file", GetOptions.defaults().withVerifySha256())) {
+            return verified.readAllBytes();
+        }
+    }
+
+    @Test
+    void chunksWithMiscalculatedHashesAreRepairedAndHandedOver() throws IOException {
+        byte[] content = DiskCluster.content(2, 6);
+        putWithWrongHashes(clients().get(0), content);
+        for (Path file : chunkFiles(0)) {
+            Files.write(file, new byte[DiskCluster.CHUNK]);
+        }
+        KeplerCluster cluster = nodes.get(0).cluster();
+
+        cluster.admin().views().drainAllBut(List.of(nodes.get(0).id()));
+
+        await().atMost(DiskCluster.PATIENCE)
+                .untilAsserted(() ->
+                        assertThat(cluster.admin().views().status().members()).hasSize(1));
+        nodes.subList(1, 3).forEach(KeplerNode::close);
+        assertThat(cluster.bucket("files").get("file")).isEqualTo(content);
+    }
+
+    @Test
+    void theScrubReplacesWrongBytesWhoseCrcsMatch() throws IOException {
+        byte[] content = DiskCluster.content(4, 1);
+        spoilsNextReplica.set(true);
+        clients().get(0).put("file", content, ALL);
+        assertThat(spoilsNextReplica).isFalse();
+
+        nodes.get(0).cluster().admin().repair().start(RepairJob.SCRUB);
+
         await().atMost(DiskCluster.PATIENCE).untilAsserted(() -> {
             for (int node = 0; node < 3; node++) {
-                try (var aside = Files.list(root.resolve("n" + node).resolve("quarantine"))) {
-                    assertThat(aside).as("two chunks with their reasons").hasSize(4);
-                }
+                assertThat(chunkFiles(node).get(0)).hasBinaryContent(content);
             }
         });
-        assertThatThrownBy(() -> bucket.get("file")).isInstanceOf(CorruptFileException.class);
+    }
 
-        assertThat(splice(bucket.snapshot("file", GetOptions.defaults()))).isEqualTo(content);
-
-        bucket.put("file", content, ALL);
-        try (InputStream verified = bucket.open("file", GetOptions.defaults().withVerifySha256())) {
-            assertThat(verified).hasBinaryContent(content);
+    private List<Path> chunkFiles(int node) throws IOException {
+        try (var stored = Files.walk(root.resolve("n" + node).resolve("chunks"))) {
+            return stored.filter(path -> path.getFileName().toString().length() == 64)
+                    .toList();
         }
     }
 
-    /** Reads the file, and takes each chunk that a failure names from the quarantine. */
-    private byte[] splice(FileSnapshot file) throws IOException {
-        ByteArrayOutputStream out = new ByteArrayOutputStream();
-        long size = file.info().sizeBytes();
-        while (out.size() < size) {
-            try (InputStream rest = file.stream(out.size(), size - out.size())) {
-                rest.transferTo(out);
-            } catch (CorruptFileException lost) {
-                Matcher chunk = Pattern.compile("[0-9a-f]{64}").matcher(lost.getMessage());
-                assertThat(chunk.find()).as(lost.getMessage()).isTrue();
-                Files.copy(root.resolve("n1").resolve("quarantine").resolve(chunk.group()), out);
-            }
+    @Test
+    void anAppendWhoseHashIsMiscalculatedLeavesItsFileReadable() throws IOException {
+        Bucket bucket = clients().get(0);
+        byte[] content = DiskCluster.content(3, 6);
+        bucket.append("log", content);
+        bucket.append("log", new byte[10]);
+        AtomicBoolean hasErred = new AtomicBoolean();
+        Provider faulty = new FaultyProcessor(bytes -> bytes == 1_010 && !hasErred.getAndSet(true));
+        Security.insertProviderAt(faulty, 1);
+        try {
+            assertThatThrownBy(() -> bucket.append("log", new byte[1_000]))
+                    .hasMessageContaining("two different hashes");
+        } finally {
+            Security.removeProvider(faulty.getName());
         }
-        return out.toByteArray();
+
+        assertThat(bucket.get("log")).isEqualTo(Arrays.copyOf(content, content.length + 10));
     }
 
-    /** Miscalculates the SHA-256 of the second and the fifth chunk. */
+    /** Miscalculates the SHA-256 of the inputs whose length the predicate accepts. */
     private static final class FaultyProcessor extends Provider {
         private static final long serialVersionUID = 1;
 
-        FaultyProcessor() {
+        FaultyProcessor(IntPredicate errs) {
             super("FaultyProcessor", "1", "a SHA-256 that errs");
-            AtomicInteger chunks = new AtomicInteger();
             putService(new Service(this, "MessageDigest", "SHA-256", FaultyDigest.class.getName(), null, null) {
                 @Override
                 public Object newInstance(Object unused) {
-                    return new FaultyDigest(chunks);
+                    return new FaultyDigest(errs);
                 }
             });
         }
@@ -203,10 +261,10 @@ class ChunkChecksTest {
 
     private static final class FaultyDigest extends MessageDigestSpi {
         private final ByteArrayOutputStream input = new ByteArrayOutputStream();
-        private final AtomicInteger chunks;
+        private final IntPredicate errs;
 
-        FaultyDigest(AtomicInteger chunks) {
-            this.chunks = chunks;
+        FaultyDigest(IntPredicate errs) {
+            this.errs = errs;
         }
 
         @Override
@@ -223,7 +281,7 @@ class ChunkChecksTest {
         protected byte[] engineDigest() {
             try {
                 byte[] hash = MessageDigest.getInstance("SHA-256", "SUN").digest(input.toByteArray());
-                if (input.size() == DiskCluster.CHUNK && chunks.incrementAndGet() % 3 == 2) {
+                if (errs.test(input.size())) {
                     hash[31]++;
                 }
                 input.reset();

@@ -14,6 +14,7 @@ import io.keplerfs.spi.MissingChunkException;
 import io.keplerfs.spi.Pin;
 import io.keplerfs.spi.Reference;
 import io.keplerfs.spi.Store;
+import io.keplerfs.spi.WrongHashException;
 import io.keplerfs.values.ChunkId;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
@@ -57,16 +58,25 @@ interface ChunkContract extends StoreUnderTest {
         assertThat(store().usage().chunks()).isEqualTo(1);
     }
 
-    /** The store may refuse the bytes at once. If it accepts them, the scrub must find them. */
+    /** The store may refuse the bytes at once. If it accepts them, the scrub must find them, and must not destroy them. */
     @Test
     default void bytesUnderAMiscalculatedIdNeverPassACheckOfTheHash() {
         ChunkId id = ChunkId.of(ByteBuffer.wrap(randomBytes(100, 1)));
 
-        done(store().writeHashedChunk(id, ByteBuffer.wrap(randomBytes(100, 2))).handle((written, refused) -> true));
+        byte[] bytes = randomBytes(100, 2);
+
+        boolean accepted = done(
+                store().writeHashedChunk(id, ByteBuffer.wrap(bytes)).handle((written, refused) -> refused == null));
 
         assertThat(failure(store().readChunk(id, 0, ByteBuffer.allocate(0), true)))
-                .isInstanceOf(MissingChunkException.class);
-        assertThat(store().usage().chunks()).isZero();
+                .isInstanceOf(accepted ? WrongHashException.class : MissingChunkException.class);
+        assertThat(done(store().isWhole(id))).isFalse();
+        assertThat(store().usage().chunks()).isEqualTo(accepted ? 1 : 0);
+        if (accepted) {
+            assertThat(readChunk(id, 0, 100, false)).isEqualTo(bytes);
+        }
+        stored(randomBytes(100, 1));
+        assertThat(readChunk(id, 0, 100, true)).isEqualTo(randomBytes(100, 1));
     }
 
     @Test

@@ -44,6 +44,7 @@ interface ChunkBytes {
      * Fills the buffer with checked bytes from the offset on. Its position does not move.
      *
      * @throws DamagedCopyException if the copy is lost
+     * @throws io.keplerfs.spi.WrongHashException if only the hash does not match
      * @throws UnreadableChunkException after a read error. The bytes may still be good
      */
     void read(StoredChunk chunk, int offset, ByteBuffer into, boolean verifyHash) throws IOException;

@@ -7,6 +7,7 @@ import io.keplerfs.base.wire.LentBuffer;
 import io.keplerfs.spi.DiskFullException;
 import io.keplerfs.spi.MissingChunkException;
 import io.keplerfs.spi.Store;
+import io.keplerfs.spi.WrongHashException;
 import io.keplerfs.values.ChunkId;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -67,6 +68,9 @@ final class ChunkCompressor {
             return size.get();
         } catch (MissingChunkException collectedOrQuarantined) {
             return 0;
+        } catch (WrongHashException cannotBeChecked) {
+            chunks.noteExamined(id, Optional.empty());
+            return size.get();
         }
     }
 
@@ -122,7 +126,7 @@ final class ChunkCompressor {
         if (CompressedChunk.matches(id, file)) {
             return true;
         }
-        // Quarantines the copy and throws, if the fault is in the plain bytes.
+        // Throws if the fault is in the plain bytes or in the id.
         chunks.read(id, 0, ByteBuffer.allocate(0), true);
         log.error("chunk {} stays uncompressed, because it did not decompress to the same bytes; check the memory", id);
         return false;

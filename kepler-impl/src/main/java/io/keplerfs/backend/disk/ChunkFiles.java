@@ -17,6 +17,7 @@ import io.keplerfs.spi.ChunkRow;
 import io.keplerfs.spi.Store;
 import io.keplerfs.spi.Transport;
 import io.keplerfs.spi.UnreadableChunkException;
+import io.keplerfs.spi.WrongHashException;
 import io.keplerfs.values.ChunkId;
 import java.io.IOException;
 import java.io.InputStream;
@@ -182,6 +183,7 @@ final class ChunkFiles implements ChunkBytes {
      * checks every piece of the chunk and its hash.
      *
      * @throws DamagedCopyException if the copy is lost
+     * @throws WrongHashException if only the hash does not match
      * @throws UnreadableChunkException if the disk reports an error. The bytes may still be good
      */
     @Override
@@ -195,12 +197,14 @@ final class ChunkFiles implements ChunkBytes {
                 readPieces(new OpenChunk(fileOf(id), channel, chunk, compressed, hasher), offset, into);
             }
             if (hasher != null && !ChunkId.ofHash(hasher.hash().asBytes()).equals(id)) {
-                throw new DamagedCopyException("SHA-256 does not match although every CRC-32C does");
+                throw new WrongHashException(id);
             }
         } catch (NoSuchFileException missing) {
             throw new DamagedCopyException("file is missing");
+        } catch (DamagedCopyException | WrongHashException failedCheck) {
+            throw failedCheck;
         } catch (IOException error) {
-            throw error instanceof DamagedCopyException ? error : new UnreadableChunkException(id, error);
+            throw new UnreadableChunkException(id, error);
         }
     }
 

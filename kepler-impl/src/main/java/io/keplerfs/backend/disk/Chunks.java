@@ -16,6 +16,7 @@ import io.keplerfs.spi.DiskFullException;
 import io.keplerfs.spi.MissingChunkException;
 import io.keplerfs.spi.Store;
 import io.keplerfs.spi.UnreadableChunkException;
+import io.keplerfs.spi.WrongHashException;
 import io.keplerfs.values.ChunkId;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -37,7 +38,7 @@ import org.slf4j.LoggerFactory;
  *            write                    collect, no reference
  *   (none) --------> LIVE ---------------------------------> TRASH ------> (none)
  *                    | ^  write again                        |      a day
- *     failed a check v |<------------------------------------+
+ *       failed a CRC v |<------------------------------------+
  *                QUARANTINE ------> (none)
  *                        collect, no reference; the file stays for inspection
  * </pre>
@@ -52,7 +53,7 @@ final class Chunks {
     /** How long the damaged file of a chunk that is good again, or not needed, stays for inspection. */
     private static final Duration QUARANTINED = Duration.ofDays(30);
 
-    /** Stands for the time of the last check after a read error. */
+    /** Stands for the time of the last check after a read error or a wrong hash. A write then replaces the copy. */
     private static final long UNVERIFIED = 0;
 
     /** Chunks to try before the disk counts as lost. A disk that is bad by a third fails them all in one of 6,000 cases. */
@@ -245,7 +246,7 @@ final class Chunks {
         failure.check();
         try {
             readCopy(id, offset, into, verifyHash);
-        } catch (DamagedCopyException suspected) {
+        } catch (DamagedCopyException | WrongHashException suspected) {
             locks.holding(id, () -> readOrQuarantine(id, offset, into, verifyHash));
         }
         if (verifyHash) {
@@ -267,7 +268,7 @@ final class Chunks {
         try {
             read(id, 0, ByteBuffer.allocate(0), !trusted);
             return true;
-        } catch (MissingChunkException lost) {
+        } catch (MissingChunkException | WrongHashException notWhole) {
             return false;
         } catch (UnreadableChunkException error) {
             if (verified != UNVERIFIED) {
@@ -297,7 +298,7 @@ final class Chunks {
             files.read(chunk, 0, ByteBuffer.allocate(0), true);
             return true;
         } catch (IOException failed) {
-            return failed instanceof DamagedCopyException;
+            return failed instanceof DamagedCopyException || failed instanceof WrongHashException;
         }
     }
 
@@ -318,11 +319,15 @@ final class Chunks {
         try {
             files.read(chunk, offset, into, verifyHash);
         } catch (UnreadableChunkException error) {
-            if (verifiedMillis(id) != UNVERIFIED) {
-                log.warn("{}; check this node's disk", error.getMessage());
-                metadata.writeNow(transaction -> transaction.setVerified(id, UNVERIFIED));
-            }
+            markUnverified(id, error.getMessage() + "; check this node's disk");
             throw error;
+        }
+    }
+
+    private void markUnverified(ChunkId id, String warning) throws IOException {
+        if (verifiedMillis(id) != UNVERIFIED) {
+            log.warn(warning);
+            metadata.writeNow(transaction -> transaction.setVerified(id, UNVERIFIED));
         }
     }
 
@@ -335,6 +340,9 @@ final class Chunks {
         try {
             readCopy(id, offset, into, verifyHash);
             return into;
+        } catch (WrongHashException wrong) {
+            markUnverified(id, wrong.getMessage() + "; the copy stays until one with the right hash replaces it");
+            throw wrong;
         } catch (DamagedCopyException damaged) {
             quarantine(id, String.valueOf(damaged.getMessage()));
             throw new MissingChunkException(id, "its copy here was quarantined: " + damaged.getMessage());

@@ -14,6 +14,7 @@ import io.keplerfs.base.wire.LentBuffer;
 import io.keplerfs.spi.Store;
 import io.keplerfs.spi.Transport;
 import io.keplerfs.spi.UnreadableChunkException;
+import io.keplerfs.spi.WrongHashException;
 import io.keplerfs.values.ChunkId;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -190,7 +191,7 @@ final class ExternalChunks implements ChunkBytes {
             }
         }
         if (verifyHash && !ChunkId.of(bytes).equals(chunk.row().id())) {
-            throw damaged("SHA-256 does not match although every CRC-32C does");
+            throw new WrongHashException(chunk.row().id());
         }
     }
 

@@ -1,11 +1,11 @@
 package io.keplerfs.backend.disk;
 
-import io.keplerfs.backend.disk.log.LogTail;
 import io.keplerfs.backend.disk.directory.DataDirectory;
 import io.keplerfs.backend.disk.log.CommitLog;
 import io.keplerfs.backend.disk.log.LogEntry;
 import io.keplerfs.backend.disk.log.LogFile;
 import io.keplerfs.backend.disk.log.LogSpan;
+import io.keplerfs.backend.disk.log.LogTail;
 import io.keplerfs.backend.disk.tables.Schema;
 import io.keplerfs.backend.disk.tables.Tables;
 import java.io.IOException;

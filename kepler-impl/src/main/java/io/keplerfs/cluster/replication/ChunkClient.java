@@ -15,6 +15,7 @@ import io.keplerfs.spi.Message;
 import io.keplerfs.spi.MissingChunkException;
 import io.keplerfs.spi.Pin;
 import io.keplerfs.spi.UnreadableChunkException;
+import io.keplerfs.spi.WrongHashException;
 import io.keplerfs.values.ChunkId;
 import io.keplerfs.values.NodeId;
 import java.io.IOException;
@@ -54,7 +55,8 @@ record ChunkClient(Rpc rpc, long stage) {
     private CompletableFuture<Boolean> isWhole(NodeId at, ChunkId chunk) {
         return get(at, chunk, 0, 0, true)
                 .thenApply(none -> true)
-                .exceptionallyCompose(Futures.fallback(MissingChunkException.class, false));
+                .exceptionallyCompose(Futures.fallback(MissingChunkException.class, false))
+                .exceptionallyCompose(Futures.fallback(WrongHashException.class, false));
     }
 
     /**
@@ -113,9 +115,13 @@ record ChunkClient(Rpc rpc, long stage) {
         return send(to, head, chunk.id(), bytes);
     }
 
-    /** The same for a copy, whose reference the owner has recorded before. The owner hashes it. */
-    CompletableFuture<Void> putCopy(NodeId to, ChunkId chunk, ByteBuffer bytes) {
-        return send(to, MessageKind.CHUNK_PUT.request().chunk(chunk).bool(false), chunk, bytes);
+    /** The same for a copy, whose reference the owner has recorded before. The owner hashes it unless it has a CRC. */
+    CompletableFuture<Void> putCopy(NodeId to, HashedChunk chunk, ByteBuffer bytes) {
+        WireWriter head = MessageKind.CHUNK_PUT.request().chunk(chunk.id()).bool(false);
+        if (chunk.crc().isPresent()) {
+            chunk.writeCrc(head);
+        }
+        return send(to, head, chunk.id(), bytes);
     }
 
     private CompletableFuture<Void> send(NodeId to, WireWriter head, ChunkId chunk, ByteBuffer bytes) {
@@ -139,7 +145,9 @@ record ChunkClient(Rpc rpc, long stage) {
         return rpc.call(from, Lane.BULK, head.toMessage(), BULK_SILENCE).thenCompose(answer -> {
             WireReader in = new WireReader(answer.head());
             int code = in.u8();
-            if (code == ChunkMessages.UNREADABLE) {
+            if (code == ChunkMessages.UNREADABLE && in.remaining() > 0) {
+                return failedFuture(new WrongHashException(chunk));
+            } else if (code == ChunkMessages.UNREADABLE) {
                 return failedFuture(new UnreadableChunkException(chunk, new IOException("its disk reports an error")));
             } else if (code == ChunkMessages.MISSING) {
                 return failedFuture(new MissingChunkException(chunk, "not on " + from));

@@ -3,6 +3,7 @@ package io.keplerfs.cluster.replication;
 import com.google.common.collect.Sets;
 import io.keplerfs.CorruptFileException;
 import io.keplerfs.UnavailableException;
+import io.keplerfs.base.async.CompletionFailures;
 import io.keplerfs.base.async.Loop;
 import io.keplerfs.base.wire.BucketNames;
 import io.keplerfs.base.wire.LentBuffer;
@@ -14,6 +15,7 @@ import io.keplerfs.cluster.view.Views;
 import io.keplerfs.spi.MissingChunkException;
 import io.keplerfs.spi.Pin;
 import io.keplerfs.spi.UnreadableChunkException;
+import io.keplerfs.spi.WrongHashException;
 import io.keplerfs.values.NodeId;
 import io.keplerfs.values.Priority;
 import java.time.Duration;
@@ -47,42 +49,72 @@ public record ChunkFetcher(
      */
     public CompletableFuture<LentBuffer> fetch(
             ChunkRef chunk, Pin pin, int offset, int length, boolean verify, Ownership ownership) {
-        Fetch fetch = new Fetch(chunk, pin, offset, length, verify, ownership);
+        return fetchForClient(chunk, pin, offset, length, verify ? Check.HASH : Check.CRC, ownership)
+                .thenApply(Copy::bytes);
+    }
+
+    /** Reads a whole chunk, from a replica that matches its hash if one answers. Fails like {@link #fetch}. */
+    public CompletableFuture<Copy> fetchWhole(ChunkRef chunk, Pin pin, Ownership ownership) {
+        return fetchForClient(chunk, pin, 0, chunk.sizeBytes(), Check.HASH_OR_ELSE_CRC, ownership);
+    }
+
+    /** Whether a failure of {@link #fetch} says that all nodes have answered, and that the hash is wrong on all that have the chunk. */
+    public static boolean isWrongHashEverywhere(@Nullable Throwable failure) {
+        return CompletionFailures.unwrap(failure) instanceof CorruptFileException corrupt
+                && corrupt.getCause() instanceof WrongHashException;
+    }
+
+    private CompletableFuture<Copy> fetchForClient(
+            ChunkRef chunk, Pin pin, int offset, int length, Check check, Ownership ownership) {
+        Fetch fetch = new Fetch(chunk, pin, offset, length, check, ownership);
         loop.execute(fetch::start);
         return fetch.result
-                .thenApply(bytes -> {
+                .thenApply(copy -> {
                     bandwidth.foreground(length);
-                    return bytes;
+                    return copy;
                 })
                 .exceptionallyCompose(failure -> new LaterStages(loop, rpc, views)
                         .follow(ownership, fetch.owners, Duration.ZERO)
                         .thenCompose(moved -> views.ownership()
                                 .filter(now -> moved)
-                                .map(now -> fetch(chunk, pin, offset, length, verify, now))
+                                .map(now -> fetchForClient(chunk, pin, offset, length, check, now))
                                 .orElseGet(() -> CompletableFuture.failedFuture(failure))));
     }
 
     /**
-     * Reads a whole chunk and checks its hash, for a target that has reported the chunk as missing. Thread-safe.
+     * Reads a whole chunk for a target that has reported it as missing. It takes a replica with a wrong hash only if every node has
+     * answered, because the copy could otherwise displace the last right one. Thread-safe.
      *
      * <p>Other nodes that lack the chunk get no hint here, because they have tasks of their own. If tasks were queued again,
      * two that fail would reset each other's pauses. Only this node gets a hint if it lacks the chunk.
      */
     CompletableFuture<Copy> fetchForCopy(ChunkRef chunk, Pin pin, NodeId target, Ownership ownership) {
-        Fetch fetch = new Fetch(chunk, pin, 0, chunk.sizeBytes(), true, ownership);
+        Fetch fetch = new Fetch(chunk, pin, 0, chunk.sizeBytes(), Check.HASH_OR_ELSE_CRC, ownership);
         fetch.forCopyTo(target);
         loop.execute(fetch::start);
-        return fetch.result.thenApply(bytes -> new Copy(fetch.source, bytes));
+        return fetch.result;
     }
 
-    record Copy(NodeId source, LentBuffer bytes) {}
+    /**
+     * @param chunk has a CRC if the bytes do not match their id, so that a store accepts them
+     * @param bytes the caller releases them
+     */
+    public record Copy(NodeId source, HashedChunk chunk, LentBuffer bytes) {}
+
+    /** What a replica must pass. */
+    private enum Check {
+        CRC,
+        HASH,
+        /** If no replica matches the id, the id was miscalculated, and the CRCs decide. */
+        HASH_OR_ELSE_CRC
+    }
 
     private final class Fetch {
         private final ChunkRef chunk;
         private final Pin pin;
         private final int offset;
         private final int length;
-        private final boolean verify;
+        private final Check check;
         private final Set<NodeId> owners = new LinkedHashSet<>();
         private final Ownership ownership;
         private final Queue<NodeId> candidates = new ArrayDeque<>();
@@ -92,19 +124,20 @@ public record ChunkFetcher(
 
         private final List<NodeId> missingOn = new ArrayList<>();
         private final List<NodeId> unreadableOn = new ArrayList<>();
+        private final List<NodeId> wrongHashOn = new ArrayList<>();
         private final List<String> failures = new ArrayList<>();
-        private final CompletableFuture<LentBuffer> result = new CompletableFuture<>();
+        private final CompletableFuture<Copy> result = new CompletableFuture<>();
         private @Nullable NodeId copiedTo;
-        private volatile NodeId source = rpc.self();
         private int asked;
         private boolean isSecondPass;
+        private boolean acceptsWrongHash;
 
-        Fetch(ChunkRef chunk, Pin pin, int offset, int length, boolean verify, Ownership ownership) {
+        Fetch(ChunkRef chunk, Pin pin, int offset, int length, Check check, Ownership ownership) {
             this.chunk = chunk;
             this.pin = pin;
             this.offset = offset;
             this.length = length;
-            this.verify = verify;
+            this.check = check;
             int partition = ownership.newest().ring().partitionOf(chunk.id());
             owners.addAll(ownership.newest().ring().owners(partition));
             this.ownership = ownership;
@@ -163,19 +196,24 @@ public record ChunkFetcher(
                 candidates.addAll(missingOn);
                 missingOn.clear();
             }
+            if (candidates.isEmpty() && mayAcceptWrongHash()) {
+                acceptsWrongHash = true;
+                candidates.addAll(wrongHashOn);
+                wrongHashOn.clear();
+            }
             NodeId node = candidates.poll();
             if (node == null || result.isDone()) {
                 failIfExhausted();
                 return;
             }
             asked++;
+            boolean verify = check != Check.CRC && !acceptsWrongHash;
             PeerLatencies.Read read = latencies.begin(node, length).whenStalled(this::askNext);
             loop.when(new ChunkClient(rpc).get(node, chunk.id(), offset, length, verify), (bytes, failure) -> {
                 read.end(bytes != null);
                 asked--;
                 if (bytes != null) {
-                    source = node;
-                    found(bytes);
+                    found(node, bytes);
                 } else {
                     failed(node, failure);
                 }
@@ -190,9 +228,20 @@ public record ChunkFetcher(
             return !isSecondPass && copiedTo == null && asked == 0 && failures.isEmpty() && missingOn.size() > 1;
         }
 
-        private void found(LentBuffer bytes) {
-            if (result.complete(bytes)) {
-                List<NodeId> lacking = Stream.concat(missingOn.stream(), unreadableOn.stream())
+        private boolean mayAcceptWrongHash() {
+            return check == Check.HASH_OR_ELSE_CRC
+                    && !wrongHashOn.isEmpty()
+                    && asked == 0
+                    && (copiedTo == null || failures.isEmpty());
+        }
+
+        private void found(NodeId source, LentBuffer bytes) {
+            HashedChunk hashed = acceptsWrongHash
+                    ? HashedChunk.withWrongHash(chunk.id(), bytes.bytes())
+                    : HashedChunk.withoutCrc(chunk.id());
+            if (result.complete(new Copy(source, hashed, bytes))) {
+                List<NodeId> lacking = Stream.of(missingOn, unreadableOn, wrongHashOn)
+                        .flatMap(List::stream)
                         .filter(owners::contains)
                         .toList();
                 // Owners that were not asked may have a copy. The node that has just answered has one, owner or not.
@@ -215,6 +264,8 @@ public record ChunkFetcher(
             }
             if (failure instanceof MissingChunkException) {
                 missingOn.add(node);
+            } else if (failure instanceof WrongHashException) {
+                wrongHashOn.add(node);
             } else {
                 String reason = failure == null ? "no answer" : String.valueOf(failure.getMessage());
                 failures.add(rpc.nameOf(node) + " (" + reason.replace(node.toString(), rpc.nameOf(node)) + ")");
@@ -225,6 +276,14 @@ public record ChunkFetcher(
         private void failIfExhausted() {
             if (asked == 0 && !result.isDone()) {
                 String what = "chunk " + chunk.id() + " of " + BucketNames.bucketOf(pin.bucket()) + "/" + pin.key();
+                if (failures.isEmpty() && !wrongHashOn.isEmpty()) {
+                    result.completeExceptionally(new CorruptFileException(
+                            "no replica of " + what
+                                    + " matches its SHA-256, although their CRCs do. A node has probably"
+                                    + " miscalculated the hash. Get the file without verifying hashes, and put it again",
+                            new WrongHashException(chunk.id())));
+                    return;
+                }
                 if (failures.isEmpty()) {
                     handoff.reportLostChunk();
                 }

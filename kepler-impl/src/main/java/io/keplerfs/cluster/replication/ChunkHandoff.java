@@ -243,7 +243,7 @@ public final class ChunkHandoff {
     private CompletableFuture<Void> putAndRelease(NodeId target, ChunkRef chunk, ChunkFetcher.Copy copy) {
         LentBuffer buffer = copy.bytes();
         CompletableFuture<Void> put =
-                client.putCopy(target, chunk.id(), buffer.bytes()).whenComplete((done, failure) -> buffer.release());
+                client.putCopy(target, copy.chunk(), buffer.bytes()).whenComplete((done, failure) -> buffer.release());
         return loop.withTimeout(LONGEST_STEP, "the put", put.thenRun(() -> count(copy.source(), target, chunk)));
     }
 

@@ -23,6 +23,7 @@ import io.keplerfs.spi.Reference;
 import io.keplerfs.spi.Store;
 import io.keplerfs.spi.Transport;
 import io.keplerfs.spi.UnreadableChunkException;
+import io.keplerfs.spi.WrongHashException;
 import io.keplerfs.values.ChunkId;
 import io.keplerfs.values.NodeId;
 import io.keplerfs.values.VersionId;
@@ -152,7 +153,7 @@ public final class ChunkServer {
     private CompletableFuture<Message> put(NodeId from, WireReader head, ByteBuffer body) {
         ChunkId chunk = head.chunk();
         if (!head.bool()) {
-            return receiptOf(writeCopy(chunk, body));
+            return receiptOf(writeCopy(HashedChunk.readCrc(chunk, head), body));
         }
         Pin pin = head.pin();
         return storeNew(from, HashedChunk.readCrc(chunk, head), pin, body);
@@ -168,9 +169,9 @@ public final class ChunkServer {
                 .thenApply(code -> receipt(new WireWriter().u8(code)));
     }
 
-    private CompletableFuture<Integer> writeCopy(ChunkId chunk, ByteBuffer bytes) {
-        return store.writeChunk(chunk, bytes).thenApply(done -> {
-            copied.accept(chunk);
+    private CompletableFuture<Integer> writeCopy(HashedChunk chunk, ByteBuffer bytes) {
+        return chunk.writeTo(store, bytes).thenApply(done -> {
+            copied.accept(chunk.id());
             return HAVE;
         });
     }
@@ -278,6 +279,7 @@ public final class ChunkServer {
                 })
                 .exceptionallyCompose(
                         Futures.fallback(MissingChunkException.class, ChunkMessages.code(ChunkMessages.MISSING)))
+                .exceptionallyCompose(Futures.fallback(WrongHashException.class, ChunkMessages.wrongHash()))
                 .exceptionallyCompose(
                         Futures.fallback(UnreadableChunkException.class, ChunkMessages.code(ChunkMessages.UNREADABLE)));
     }

@@ -2,11 +2,13 @@ package io.keplerfs.cluster.replication;
 
 import io.keplerfs.base.wire.WireReader;
 import io.keplerfs.base.wire.WireWriter;
+import io.keplerfs.spi.Store;
 import io.keplerfs.values.ChunkId;
 import io.keplerfs.work.Hashes;
 import java.nio.ByteBuffer;
 import java.security.MessageDigest;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.zip.CRC32C;
 
 /**
@@ -48,14 +50,25 @@ public record HashedChunk(ChunkId id, Optional<Long> crc) {
         return new HashedChunk(id, Optional.empty());
     }
 
+    /** For the bytes of a chunk whose id no replica matches. Owners check them by the CRC alone. */
+    static HashedChunk withWrongHash(ChunkId id, ByteBuffer bytes) {
+        return new HashedChunk(id, Optional.of(crcOf(id, bytes)));
+    }
+
+    /** Writes the bytes to the store, which hashes them unless they match the CRC. */
+    public CompletableFuture<Void> writeTo(Store store, ByteBuffer bytes) {
+        return matches(bytes) ? store.writeHashedChunk(id, bytes) : store.writeChunk(id, bytes);
+    }
+
     /** Whether the bytes between position and limit are those that were hashed to this id. False without a CRC. */
     boolean matches(ByteBuffer bytes) {
-        if (crc.isEmpty()) {
-            return false;
-        }
-        CRC32C actual = new CRC32C();
-        actual.update(bytes.duplicate());
-        return endWith(id, actual) == crc.get();
+        return crc.isPresent() && crcOf(id, bytes) == crc.get();
+    }
+
+    private static long crcOf(ChunkId id, ByteBuffer bytes) {
+        CRC32C crc = new CRC32C();
+        crc.update(bytes.duplicate());
+        return endWith(id, crc);
     }
 
     private static long endWith(ChunkId id, CRC32C ofBytes) {

@@ -25,8 +25,13 @@ public record ChunkReader(Loop loop, Views views, ChunkFetcher fetcher, NodeBudg
                 .thenCompose(known -> fetcher.fetch(chunk, pin, offset, length, verify, known));
     }
 
-    /** Copies a whole chunk to the heap, and checks its hash. */
+    /** See {@link ChunkFetcher#fetchWhole}. */
+    public CompletableFuture<ChunkFetcher.Copy> fetchWhole(ChunkRef chunk, Pin pin, Duration timeout) {
+        return views.awaitOwnership(timeout).thenCompose(known -> fetcher.fetchWhole(chunk, pin, known));
+    }
+
+    /** The same, and copies the bytes to the heap. */
     public CompletableFuture<ByteBuffer> readWhole(ChunkRef chunk, Pin pin, Duration timeout) {
-        return read(chunk, pin, 0, chunk.sizeBytes(), true, timeout).thenApply(LentBuffer::copyAndRelease);
+        return fetchWhole(chunk, pin, timeout).thenApply(copy -> copy.bytes().copyAndRelease());
     }
 }

@@ -65,7 +65,13 @@ public record InlineTail(ChunkId hash, ByteBuffer unchecked, List<Part> parts) {
                 .flip();
         List<Part> allParts = new ArrayList<>(parts);
         part.ifPresent(allParts::add);
-        return new InlineTail(ChunkId.of(all), all, allParts);
+        InlineTail longer = new InlineTail(ChunkId.of(all), all, allParts);
+        // The hash is the only check of a tail, so a miscalculated one would make right bytes unreadable.
+        if (!longer.fitsHash()) {
+            throw new IllegalStateException("this node has computed two different hashes of the same bytes, and has"
+                    + " appended nothing. Test its memory and processor");
+        }
+        return longer;
     }
 
     /** The parts of the whole file, given those in its chunks. */

@@ -279,9 +279,10 @@ class ChunkCompressionTest {
         PieceChecksums sums = PieceChecksums.of(ByteBuffer.wrap(other));
         store.metadata().change(tables -> tables.putLive(ID, other.length, sums, NOON));
 
-        assertThat(done(store.compress(ID))).isZero();
+        assertThat(done(store.compress(ID))).isEqualTo(other.length);
 
-        assertThat(root.resolve("quarantine").resolve(ID.toString())).hasBinaryContent(other);
+        assertThat(fileOf(root, ID)).hasBinaryContent(other);
+        assertThat(done(store.compress(ID))).as("examined only once").isZero();
     }
 
     @Test

@@ -14,6 +14,7 @@ import io.keplerfs.spi.ChunkRow.State;
 import io.keplerfs.spi.MissingChunkException;
 import io.keplerfs.spi.Pin;
 import io.keplerfs.spi.Store;
+import io.keplerfs.spi.WrongHashException;
 import io.keplerfs.values.ChunkId;
 import io.keplerfs.values.VersionId;
 import java.io.IOException;
@@ -134,8 +135,12 @@ class DamagedChunkTest {
 
         assertThat(done(readAll(store, id, SIZE, false)).array()).isEqualTo(damaged);
         assertThat(failure(readAll(store, id, SIZE, true)))
-                .isInstanceOf(MissingChunkException.class)
+                .isInstanceOf(WrongHashException.class)
                 .hasMessageContaining("SHA-256");
+        assertThat(state()).isEqualTo(State.LIVE);
+
+        done(store.writeChunk(id, ByteBuffer.wrap(bytes)));
+        assertThat(done(readAll(store, id, SIZE, true)).array()).isEqualTo(bytes);
     }
 
     @Test

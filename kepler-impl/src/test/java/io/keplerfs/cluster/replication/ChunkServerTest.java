@@ -156,7 +156,7 @@ class ChunkServerTest {
     @Test
     void copiesAndChunksWithoutACrcAreHashed() {
         for (ChunkClient sender : List.of(other, new ChunkClient(owner))) {
-            var unusedCopy = sender.putCopy(OWNER, CHUNK, BYTES);
+            var unusedCopy = sender.putCopy(OWNER, HashedChunk.withoutCrc(CHUNK), BYTES);
             var unusedNew = sender.put(OWNER, HashedChunk.withoutCrc(CHUNK), PIN, BYTES);
         }
         settle();
@@ -177,6 +177,25 @@ class ChunkServerTest {
     }
 
     @Test
+    void aGetRefusesDamagedBytesAndTakesTheAnswerOfTheLastRelease() {
+        NodeId sender = new NodeId(new UUID(0, 3));
+        WireWriter found = new WireWriter().u8(ChunkMessages.FOUND);
+        network.attach(sender, new SimProcess(world, 0))
+                .answer(
+                        MessageKind.CHUNK_GET,
+                        (from, head, body) ->
+                                CompletableFuture.completedFuture(new Message(found.toBuffer(), BYTES.duplicate())));
+        var withoutCrc = other.get(sender, CHUNK, 0, 3, false);
+        settle();
+        found.int64(ChunkMessages.crcOf(ByteBuffer.wrap(new byte[] {1, 2, 4}), CHUNK, 0));
+        var damaged = other.get(sender, CHUNK, 0, 3, false);
+        settle();
+
+        assertThat(withoutCrc.getNow(null).bytes()).isEqualTo(BYTES);
+        assertThatThrownBy(() -> damaged.getNow(null)).hasMessageContaining("damaged on the network");
+    }
+
+    @Test
     void thePutKeepsItsBytes() {
         List<String> heads = new ArrayList<>();
         NodeId listener = new NodeId(new UUID(0, 3));
@@ -185,7 +204,7 @@ class ChunkServerTest {
         });
         var unusedNew = other.put(listener, HASHED, PIN, BYTES);
         settle();
-        var unusedCopy = other.putCopy(listener, CHUNK, BYTES);
+        var unusedCopy = other.putCopy(listener, HashedChunk.withoutCrc(CHUNK), BYTES);
         settle();
 
         String id = "039058c6f2c0cb492c533b0a4d14ef77cc0f78abccced5287d84a1a2011cfb81";

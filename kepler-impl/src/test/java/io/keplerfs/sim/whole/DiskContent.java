@@ -24,6 +24,9 @@ public final class DiskContent {
     /** Bytes by chunk, possibly damaged. A file counts only if its chunk has a row. */
     public final NavigableMap<ChunkId, byte[]> files = new TreeMap<>();
 
+    /** The true hash of each chunk that was stored under a wrong id. It stands for the CRCs of the real store. */
+    public final Map<ChunkId, ChunkId> trueHashes = new HashMap<>();
+
     /** When each chunk was last moved to the trash. It was live on this disk until then. */
     public final Map<ChunkId, Long> collectedNanos = new HashMap<>();
 
@@ -57,6 +60,8 @@ public final class DiskContent {
         tables = snapshot.tables.copy();
         files.clear();
         files.putAll(snapshot.files);
+        trueHashes.clear();
+        trueHashes.putAll(snapshot.trueHashes);
     }
 
     /** Changes the tables behind the back of the node, and makes that durable. */

@@ -25,7 +25,11 @@ public final class MoveStory {
     private final Map<String, String> files = new TreeMap<>();
 
     public MoveStory(int size) {
-        world = new ClustersApart(1, List.of(size));
+        this(1, size);
+    }
+
+    public MoveStory(long seed, int size) {
+        world = new ClustersApart(seed, List.of(size));
         for (WholeNode node : world.nodes) {
             node.crash();
             // No scrub finds damage before a move does.

@@ -9,6 +9,7 @@ import io.keplerfs.spi.MissingChunkException;
 import io.keplerfs.spi.QueueRow;
 import io.keplerfs.spi.Store;
 import io.keplerfs.spi.UnreadableChunkException;
+import io.keplerfs.spi.WrongHashException;
 import io.keplerfs.values.ChunkId;
 import io.keplerfs.values.NodeId;
 import java.io.IOException;
@@ -287,7 +288,8 @@ public final class SimDisk implements Store {
     }
 
     private void store(ChunkId id, byte[] bytes, boolean verifyHash, CompletableFuture<Void> done) {
-        if (verifyHash && !ChunkId.of(ByteBuffer.wrap(bytes)).equals(id) && bug != PlantedNodeBug.READS_NOT_VERIFIED) {
+        ChunkId hash = ChunkId.of(ByteBuffer.wrap(bytes));
+        if (verifyHash && !hash.equals(id) && bug != PlantedNodeBug.READS_NOT_VERIFIED) {
             done.completeExceptionally(new IllegalArgumentException("chunk " + id + ": the bytes hash to another"));
         } else if (failed != null) {
             done.completeExceptionally(new IOException(failed));
@@ -302,6 +304,7 @@ public final class SimDisk implements Store {
         } else if (bug == PlantedNodeBug.CHUNK_LOST_AFTER_ACK && random.nextInt(4) == 0) {
             done.complete(null);
         } else {
+            diskContent.trueHashes.compute(id, (same, before) -> verifyHash || hash.equals(id) ? null : hash);
             boolean early = bug == PlantedNodeBug.CHUNK_ACKED_BEFORE_FSYNC;
             if (early) {
                 done.complete(null);
@@ -338,6 +341,9 @@ public final class SimDisk implements Store {
                 done.completeExceptionally(new MissingChunkException(id, "not stored here"));
             } else if (bytes == null || isDamaged(id, bytes)) {
                 quarantine(id, done);
+            } else if (verifyHash && diskContent.trueHashes.containsKey(id)) {
+                world.count("wrong hashes found");
+                done.completeExceptionally(new WrongHashException(id));
             } else if (offset < 0 || offset > bytes.length - into.remaining()) {
                 done.completeExceptionally(new IllegalArgumentException("chunk " + id + " has " + bytes.length
                         + " bytes, asked for " + into.remaining() + " from " + offset));
@@ -367,7 +373,7 @@ public final class SimDisk implements Store {
             // The quarantine comes a moment later. Until then, no other disk may count on this copy.
             diskContent.files.put(id, new byte[0]);
         }
-        return misdirected || !ChunkId.of(ByteBuffer.wrap(bytes)).equals(id);
+        return misdirected || !ChunkId.of(ByteBuffer.wrap(bytes)).equals(diskContent.trueHashes.getOrDefault(id, id));
     }
 
     private boolean isLive(ChunkId id) {

@@ -110,7 +110,9 @@ public final class TroubledStore extends ForwardingStore {
 
     @Override
     public CompletableFuture<Void> writeHashedChunk(ChunkId id, ByteBuffer bytes) {
-        return writeChunk(id, bytes);
+        return usage().hasRoomForCopy(BYTE * bytes.remaining())
+                ? super.writeHashedChunk(id, bytes)
+                : CompletableFuture.failedFuture(new DiskFullException("disk full"));
     }
 
     @Override

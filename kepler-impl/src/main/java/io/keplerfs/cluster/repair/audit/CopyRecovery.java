@@ -4,6 +4,7 @@ import io.keplerfs.CorruptFileException;
 import io.keplerfs.base.async.CompletionFailures;
 import io.keplerfs.base.wire.BucketNames;
 import io.keplerfs.cluster.repair.context.RepairContext;
+import io.keplerfs.cluster.replication.ChunkFetcher;
 import io.keplerfs.cluster.replication.ChunkRef;
 import io.keplerfs.cluster.view.Ownership;
 import io.keplerfs.spi.ChunkRow;
@@ -40,6 +41,8 @@ record CopyRecovery(RepairContext node) {
         QUEUED_WITHOUT_SOURCE,
         /** Nothing: no node has a good copy, only damaged ones in quarantine. */
         LOST_EVERYWHERE,
+        /** Nothing: the copies are as they were stored, but none matches the id. They stay, and can be read. */
+        WRONG_HASH_EVERYWHERE,
         /** Nothing: too many copies are queued for this node, or its tables cannot be read. The caller must retry. */
         RETRY_LATER
     }
@@ -67,7 +70,7 @@ record CopyRecovery(RepairContext node) {
         }
         Pin pin = lack.pins().get(0);
         return findSource(chunk, pin, ownership)
-                .thenCompose(outcome -> outcome == Outcome.LOST_EVERYWHERE
+                .thenCompose(outcome -> outcome == Outcome.LOST_EVERYWHERE || outcome == Outcome.WRONG_HASH_EVERYWHERE
                         ? CompletableFuture.completedFuture(outcome)
                         : node.handoff()
                                 .hint(chunk, pin, List.of(node.self()), "scrub")
@@ -75,7 +78,7 @@ record CopyRecovery(RepairContext node) {
     }
 
     /**
-     * @param isLost whether the copy is still in quarantine, or was not verified since a read error
+     * @param isLost whether the copy is still in quarantine, or was not verified since a read error or a wrong hash
      * @param pins live references to the chunk
      * @param queued copies queued for this node, counted up to {@link #MAX_HINTS}
      */
@@ -98,6 +101,9 @@ record CopyRecovery(RepairContext node) {
     /** Fetches no bytes, only asks for a copy with the right hash. The queue fetches it within the bandwidth limit. */
     private CompletableFuture<Outcome> findSource(ChunkRef chunk, Pin pin, Ownership ownership) {
         return node.handoff().fetcher().fetch(chunk, pin, 0, 0, true, ownership).handle((none, notFound) -> {
+            if (ChunkFetcher.isWrongHashEverywhere(notFound)) {
+                return Outcome.WRONG_HASH_EVERYWHERE;
+            }
             if (CompletionFailures.unwrap(notFound) instanceof CorruptFileException) {
                 log.warn(
                         "chunk {} of {}/{} is damaged or missing on every node; restore the file from elsewhere, or look"

@@ -3,21 +3,29 @@ package io.keplerfs.cluster.repair.audit;
 import com.google.common.base.Throwables;
 import io.keplerfs.base.async.Loop;
 import io.keplerfs.base.async.Times;
+import io.keplerfs.base.wire.BucketNames;
 import io.keplerfs.base.wire.WireReader;
 import io.keplerfs.base.wire.WireWriter;
 import io.keplerfs.cluster.repair.audit.CopyRecovery.Outcome;
 import io.keplerfs.cluster.repair.context.RepairContext;
 import io.keplerfs.spi.ChunkRow;
 import io.keplerfs.spi.MissingChunkException;
+import io.keplerfs.spi.Pin;
 import io.keplerfs.spi.Store;
+import io.keplerfs.text.Escapes;
 import io.keplerfs.values.ChunkId;
 import io.keplerfs.values.RepairJob;
 import java.nio.ByteBuffer;
 import java.time.Duration;
+import java.util.List;
+import java.util.NavigableMap;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.function.Function;
 import java.util.function.LongSupplier;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -26,7 +34,7 @@ import org.slf4j.LoggerFactory;
  *
  * <p>It reads one chunk at a time in the order of their ids, with pauses, so that requests hardly notice it. The store moves a
  * damaged copy to quarantine, and {@link CopyRecovery} has it fetched from another node. It does the same for a copy that
- * gives a read error.
+ * gives a read error or has a wrong hash. Such a copy stays until a good one has arrived.
  *
  * <p>A round begins after half of that time and is paced to end before the next one. So no chunk waits longer than the whole time,
  * wherever it was in the order. Progress survives a restart. Each round also checks the tables.
@@ -49,10 +57,16 @@ public final class Scrub extends PeriodicWalk<ChunkId> {
     /** After this wait for a queue that makes no progress, the scrub continues with the rest of the disk. */
     private static final Duration MAX_QUEUE_WAIT = Duration.ofDays(1);
 
+    /** Limits the memory for {@link #wrongHashes}. The log names all files. */
+    private static final int MOST_WRONG_HASHES = 100;
+
     private static final Logger log = LoggerFactory.getLogger("io.keplerfs.cluster.repair.Scrub");
 
     private final Function<ChunkRow, CompletableFuture<Outcome>> recovery;
     private final LongSupplier bytesPerSecond;
+
+    /** The file of each chunk whose id no replica matches, until the next round passes that id. Read by other threads. */
+    private final NavigableMap<ChunkId, String> wrongHashes = new ConcurrentSkipListMap<>();
 
     private long lostEverywhere;
     /** How often in a row one chunk has waited for the queue. */
@@ -84,8 +98,41 @@ public final class Scrub extends PeriodicWalk<ChunkId> {
         ChunkId cursor = round.cursor;
         long beganNanos = loop.nanoTime();
         return loop.onLoop(store.read(tables -> tables.chunksAfter(cursor, 1)))
-                .thenCompose(next -> next.isEmpty() ? checkTables(round) : check(next.get(0), round))
+                .thenCompose(next -> {
+                    forgetWrongHashes(cursor, next);
+                    return next.isEmpty() ? checkTables(round) : check(next.get(0), round);
+                })
                 .thenApply(cost -> Times.max(MIN_PAUSE, cost.minusNanos(loop.nanoTime() - beganNanos)));
+    }
+
+    /** Forgets the chunks up to the next one. They are gone, or are checked now. */
+    private void forgetWrongHashes(@Nullable ChunkId cursor, List<ChunkRow> next) {
+        NavigableMap<ChunkId, String> ahead = cursor == null ? wrongHashes : wrongHashes.tailMap(cursor, false);
+        (next.isEmpty() ? ahead : ahead.headMap(next.get(0).id(), true)).clear();
+    }
+
+    /** Names a file with a miscalculated hash, if the scrub has found one since the node's start. Thread-safe. */
+    public Optional<String> warning() {
+        return Optional.ofNullable(wrongHashes.firstEntry()).map(first -> warningOf(first.getValue()));
+    }
+
+    private static String warningOf(String file) {
+        return file
+                + " is stored under a wrong hash, but can be read. Test the memory of the node that wrote it, put the"
+                + " file again, and run 'kepler scrub start'";
+    }
+
+    private CompletableFuture<Outcome> noteWrongHash(ChunkId chunk) {
+        return loop.onLoop(store.read(tables -> tables.pins(chunk))).thenApply(pins -> {
+            for (Pin pin : pins) {
+                String file = BucketNames.bucketOf(pin.bucket()) + "/" + Escapes.visible(pin.key());
+                log.warn("chunk {} of {}", chunk, warningOf(file));
+                if (wrongHashes.size() < MOST_WRONG_HASHES) {
+                    wrongHashes.put(chunk, file);
+                }
+            }
+            return Outcome.WRONG_HASH_EVERYWHERE;
+        });
     }
 
     /** Completes with the time that this chunk may take at the pace of the round. */
@@ -118,6 +165,9 @@ public final class Scrub extends PeriodicWalk<ChunkId> {
     /** @param wasMissing false if the read has failed in another way. Then an intact row does not show that the copy is good */
     private CompletableFuture<Duration> recover(ChunkRow row, Round round, boolean wasMissing) {
         return loop.onLoop(recovery.apply(row).exceptionally(failure -> Outcome.RETRY_LATER))
+                .thenCompose(outcome -> outcome == Outcome.WRONG_HASH_EVERYWHERE
+                        ? noteWrongHash(row.id())
+                        : CompletableFuture.completedFuture(outcome))
                 .thenApply(outcome -> {
                     if (outcome != Outcome.RETRY_LATER) {
                         queueWaits = 0;

@@ -6,6 +6,7 @@ import io.keplerfs.cluster.repair.compare.DigestMessages.ReferenceEntry;
 import io.keplerfs.cluster.repair.compare.RegisterRepair.ImportResult;
 import io.keplerfs.cluster.repair.context.RepairContext;
 import io.keplerfs.cluster.repair.context.UploadNeedCheck.Verdict;
+import io.keplerfs.cluster.replication.ChunkFetcher;
 import io.keplerfs.cluster.replication.ChunkRef;
 import io.keplerfs.spi.ChunkRow;
 import io.keplerfs.spi.DigestCell;
@@ -13,6 +14,7 @@ import io.keplerfs.spi.Pin;
 import io.keplerfs.spi.QueueRow;
 import io.keplerfs.spi.Reference;
 import io.keplerfs.spi.Store;
+import io.keplerfs.spi.WrongHashException;
 import io.keplerfs.values.ChunkId;
 import io.keplerfs.values.NodeId;
 import io.keplerfs.values.Priority;
@@ -219,7 +221,7 @@ public record ReferenceRepair(
     private CompletableFuture<Lacking> verifyEach(List<ChunkRef> needed, boolean hash) {
         List<ChunkId> lacking = new ArrayList<>();
         long hashed = hash ? needed.stream().mapToLong(ChunkRef::sizeBytes).sum() : 0;
-        Function<ChunkRef, CompletableFuture<?>> check = chunk -> isWhole(chunk.id(), hash)
+        Function<ChunkRef, CompletableFuture<?>> check = chunk -> isWhole(chunk, hash)
                 .thenCompose(whole -> whole
                         ? CompletableFuture.completedFuture(true)
                         : node.store()
@@ -228,10 +230,25 @@ public record ReferenceRepair(
         return node.loop().forEach(needed, check).thenApply(done -> new Lacking(lacking, hashed));
     }
 
-    private CompletableFuture<Boolean> isWhole(ChunkId chunk, boolean hash) {
+    private CompletableFuture<Boolean> isWhole(ChunkRef chunk, boolean hash) {
         CompletableFuture<Boolean> whole = hash
-                ? node.store().readChunk(chunk, 0, ByteBuffer.allocate(0), true).thenApply(none -> true)
-                : node.store().isWhole(chunk);
-        return whole.exceptionally(missingOrUnreadable -> false);
+                ? node.store()
+                        .readChunk(chunk.id(), 0, ByteBuffer.allocate(0), true)
+                        .thenApply(none -> true)
+                : node.store()
+                        .isWhole(chunk.id())
+                        .thenCompose(passes -> passes ? CompletableFuture.completedFuture(true) : isWhole(chunk, true));
+        return whole.exceptionallyCompose(Futures.recover(WrongHashException.class, wrong -> hasNoBetterCopy(chunk)))
+                .exceptionally(missingOrUnreadable -> false);
+    }
+
+    /** Otherwise a chunk with a miscalculated id would hold up a drain for ever. */
+    private CompletableFuture<Boolean> hasNoBetterCopy(ChunkRef chunk) {
+        return node.store()
+                .read(tables -> tables.references(chunk.id(), 1).get(0).pin())
+                .thenCompose(pin -> node.handoff()
+                        .fetcher()
+                        .fetch(chunk, pin, 0, 0, true, node.views().ownership().orElseThrow()))
+                .handle((none, failure) -> ChunkFetcher.isWrongHashEverywhere(failure));
     }
 }
