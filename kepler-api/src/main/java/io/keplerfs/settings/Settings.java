@@ -52,7 +52,7 @@ public final class Settings {
     /** A larger file would be put faster too, but its copies and changes of notes would take twice as long as with a chunk. */
     private static final int DEFAULT_INLINE_BYTES = 128 * 1024;
 
-    private static final int MOST_INLINE_BYTES = 256 * 1024;
+    public static final int MOST_INLINE_BYTES = 256 * 1024;
     private static final List<Setting<?>> ALL = new ArrayList<>();
     private static final String NONE = "";
     private static final int MEBIBYTE = 1 << 20;

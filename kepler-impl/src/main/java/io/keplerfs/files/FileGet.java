@@ -10,7 +10,6 @@ import io.keplerfs.base.async.Deadline;
 import io.keplerfs.base.encryption.DecryptedSnapshot;
 import io.keplerfs.base.wire.BucketNames;
 import io.keplerfs.base.wire.MalformedMessageException;
-import io.keplerfs.files.admission.Demand;
 import io.keplerfs.files.content.EmbeddedFileSnapshot;
 import io.keplerfs.files.content.FileEncryption;
 import io.keplerfs.files.content.PartLists;
@@ -23,6 +22,7 @@ import io.keplerfs.files.format.StoredVersion;
 import io.keplerfs.files.lookup.BucketCatalog;
 import io.keplerfs.files.lookup.CurrentVersionReader;
 import io.keplerfs.spi.RegisterKey;
+import io.keplerfs.spi.Store;
 import io.keplerfs.values.VersionId;
 import java.nio.ByteBuffer;
 import java.util.List;
@@ -45,6 +45,8 @@ record FileGet(
         ChunkReader chunks,
         PartLists partLists,
         FileEncryption encryption,
+        Executor spooling,
+        Store store,
         AsyncCalls async,
         GetOptions options,
         Deadline deadline,
@@ -63,7 +65,7 @@ record FileGet(
                         key,
                         register -> readVersion(register, name)
                                 .thenCompose(found -> requireFile(register, name, found))
-                                .thenApply(version -> openSnapshot(register, version)))
+                                .thenCompose(version -> openSnapshot(register, version)))
                 .thenCompose(encryption::open);
     }
 
@@ -80,10 +82,7 @@ record FileGet(
     /** The version of a snapshot as bytes. Its metadata is left out, because no read needs it. */
     static byte[] save(FileSnapshot file) {
         FileSnapshot stored = file instanceof DecryptedSnapshot decrypted ? decrypted.stored() : file;
-        Manifest manifest = ((EmbeddedFileSnapshot) stored)
-                .wholeManifest()
-                .orElseThrow(() -> new IllegalStateException("the heap had no room for the content of " + file))
-                .withMetadata(Map.of());
+        Manifest manifest = ((EmbeddedFileSnapshot) stored).wholeManifest().withMetadata(Map.of());
         return HistoryFormat.pageToBytes(
                 List.of(new StoredVersion(file.info().version(), file.info().versioned(), manifest)));
     }
@@ -130,26 +129,12 @@ record FileGet(
                         + (options.consistency() == Consistency.LOCAL ? " as far as this node knows" : ""))));
     }
 
-    private EmbeddedFileSnapshot openSnapshot(RegisterKey register, StoredVersion version) {
+    private CompletableFuture<EmbeddedFileSnapshot> openSnapshot(RegisterKey register, StoredVersion version) {
         VersionId id = version.id();
         Manifest manifest = version.manifest();
         chunks.budget().calls.noteContent(manifest.inlineBytes());
         Supplier<CompletableFuture<?>> recheck = () -> versions.requireKept(register, id, options.timeout());
         return new EmbeddedFileSnapshot(chunks, partLists, version.info(register), manifest, options, async, recheck)
-                .withinBudget(() -> reread(register, id));
-    }
-
-    private CompletableFuture<Manifest> reread(RegisterKey register, VersionId id) {
-        return async.direct()
-                .read(
-                        Demand.of(Demand.Kind.GET, options),
-                        call -> versions.read(register, options.consistency(), call.left())
-                                .thenCompose(value -> versions.requireIn(register, value, id))
-                                .thenApply(version -> {
-                                    chunks.budget()
-                                            .calls
-                                            .noteContent(version.manifest().inlineBytes());
-                                    return version.manifest();
-                                }));
+                .withinBudget(spooling, store);
     }
 }

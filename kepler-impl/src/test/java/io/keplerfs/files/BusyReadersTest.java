@@ -8,30 +8,46 @@ import io.keplerfs.GetOptions;
 import io.keplerfs.KeplerNode;
 import io.keplerfs.KeplerOptions;
 import java.io.IOException;
+import java.io.InputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
 import java.util.Random;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
-/** Keeps a snapshot of a large inline file beside many finished gets, in a JVM that clears soft references as soon as it may. */
+/** Keeps large inline files open in a JVM with a small heap. */
 class BusyReadersTest {
     @Test
     void finishedGetsNeitherCostASnapshotItsContentNorCountAsRefused(@TempDir Path directory) throws Exception {
+        run(Program.class, directory, "-Xmx256m", "-Xmn192m", "-XX:+UseSerialGC");
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"-XX:+UseSerialGC", "-XX:+UseG1GC"})
+    void streamsThatExceedTheHeapOutliveTheirFile(String collector, @TempDir Path directory) throws Exception {
+        run(ManyStreams.class, directory, "-Xmx128m", "-XX:+DisableExplicitGC", collector);
+    }
+
+    private static void run(Class<?> program, Path directory, String... flags) throws Exception {
         Path output = directory.resolve("output");
-        Process child = new ProcessBuilder(
-                        Path.of(System.getProperty("java.home"), "bin", "java").toString(),
-                        "-Xmx256m",
-                        "-Xmn192m",
-                        "-XX:+UseSerialGC",
-                        "-XX:SoftRefLRUPolicyMSPerMB=0",
-                        "-XX:TieredStopAtLevel=1",
-                        "-Djava.io.tmpdir=" + directory,
-                        "-cp",
-                        System.getProperty("java.class.path"),
-                        Program.class.getName(),
-                        directory.resolve("node").toString())
+        List<String> command = new ArrayList<>();
+        command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
+        command.addAll(List.of(flags));
+        command.addAll(List.of(
+                "-XX:+ExitOnOutOfMemoryError",
+                "-XX:TieredStopAtLevel=1",
+                "-Djava.io.tmpdir=" + directory,
+                "-cp",
+                System.getProperty("java.class.path"),
+                program.getName(),
+                directory.resolve("node").toString()));
+        Process child = new ProcessBuilder(command)
                 .redirectErrorStream(true)
                 .redirectOutput(output.toFile())
                 .start();
@@ -42,6 +58,42 @@ class BusyReadersTest {
         }
 
         assertThat(child.exitValue()).as(Files.readString(output)).isZero();
+    }
+
+    static final class ManyStreams {
+        private ManyStreams() {}
+
+        private static byte[] content(int seed) {
+            byte[] content = new byte[128 << 10];
+            new Random(seed).nextBytes(content);
+            return content;
+        }
+
+        public static void main(String[] arguments) throws IOException {
+            try (KeplerNode node = KeplerNode.start(
+                    KeplerOptions.local("a", Path.of(arguments[0])).fsync(false).build())) {
+                Bucket bucket = node.cluster().createBucket("files");
+                int files = 10;
+                for (int file = 0; file < files; file++) {
+                    bucket.put("file" + file, content(file));
+                }
+                List<InputStream> open = new ArrayList<>();
+                while (open.size() < 2000) {
+                    InputStream stream = bucket.open("file" + open.size() % files);
+                    stream.skipNBytes(1);
+                    open.add(stream);
+                }
+                for (int file = 0; file < files; file++) {
+                    bucket.delete("file" + file);
+                }
+
+                for (int at = 0; at < open.size(); at++) {
+                    byte[] whole = content(at % files);
+                    assertThat(Arrays.mismatch(open.get(at).readAllBytes(), Arrays.copyOfRange(whole, 1, whole.length)))
+                            .isEqualTo(-1);
+                }
+            }
+        }
     }
 
     static final class Program {
@@ -63,7 +115,7 @@ class BusyReadersTest {
                 FileSnapshot kept = bucket.snapshot("kept", GetOptions.defaults());
                 bucket.delete("kept");
 
-                // A soft reference outlasts one collection. The JVM reports what that has freed a moment later.
+                // The JVM may report what a collection has freed a moment later.
                 for (int collection = 0; collection < 3; collection++) {
                     System.gc();
                     do {

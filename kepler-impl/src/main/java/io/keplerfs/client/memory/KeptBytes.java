@@ -4,6 +4,7 @@ import io.keplerfs.nio.memory.ChannelMemory;
 import io.keplerfs.nio.memory.LocalBlocks;
 import io.keplerfs.work.PartBuffer;
 import java.io.ByteArrayInputStream;
+import java.io.FilterInputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.lang.ref.SoftReference;
@@ -46,6 +47,23 @@ public final class KeptBytes implements AutoCloseable {
         SoftReference<byte[]> array = new SoftReference<>(content);
         return (offset, length) -> Optional.ofNullable(array.get())
                 .map(bytes -> new ByteArrayInputStream(bytes, (int) offset, (int) length));
+    }
+
+    /** Reads so many bytes now, and returns a stream of them that frees them at its close. */
+    public static InputStream readAhead(InputStream source, long length) throws IOException {
+        LocalBlocks blocks = new LocalBlocks(MEMORY, PartBuffer.MEMORY_BYTES);
+        try {
+            blocks.fill(source, length);
+        } catch (IOException failure) {
+            blocks.close();
+            throw failure;
+        }
+        return new FilterInputStream(blocks.stream(0, length)) {
+            @Override
+            public void close() {
+                blocks.close();
+            }
+        };
     }
 
     /** Returns false, and frees all bytes, if neither the memory nor a temporary file has room. */

@@ -1,115 +1,184 @@
 package io.keplerfs.files.admission;
 
+import static java.nio.file.StandardOpenOption.DELETE_ON_CLOSE;
+import static java.nio.file.StandardOpenOption.READ;
+import static java.nio.file.StandardOpenOption.WRITE;
+import static java.util.concurrent.CompletableFuture.completedFuture;
+
+import com.google.common.collect.Lists;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
-import java.lang.ref.PhantomReference;
-import java.lang.ref.Reference;
-import java.lang.ref.ReferenceQueue;
+import io.keplerfs.UnavailableException;
+import io.keplerfs.spi.Store;
+import java.io.IOException;
 import java.lang.ref.WeakReference;
-import java.util.HashMap;
-import java.util.Iterator;
-import java.util.LinkedHashMap;
-import java.util.Map;
-import java.util.Optional;
+import java.nio.ByteBuffer;
+import java.nio.channels.FileChannel;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.Executor;
+import java.util.concurrent.atomic.AtomicBoolean;
+import org.jspecify.annotations.Nullable;
 
 /**
- * Counts arrays that the application holds. Nobody closes a snapshot, so an array counts until it is garbage collected. Thread-safe.
+ * Keeps the content of large inline files for their readers. Beyond the budget, it moves from the heap to a temporary file, and new
+ * readers wait for that. Thread-safe.
  *
- * <p>On a busy node, the arrays of finished reads therefore fill the budget between two collections. So a reader that has found no room
- * stays in line, and gets room after the next collection if it is still in use.
+ * <p>Nobody closes a snapshot, so only the garbage collector knows which content is still in use. That is why a reader is not refused at
+ * the budget: the arrays of finished reads would fill it. For the same reason the file is mapped, which frees it with its last reader.
  */
 public final class HeldArrays implements NodeBudget.Limit {
-    /** Has an array that the heap may take back. */
-    public interface Reader {
-        /** Holds the array from now on, and returns it. Empty if it is gone. Must not block. */
-        Optional<byte[]> hold();
-    }
+    /** A file then has at most 64 MiB. */
+    private static final int ARRAYS_PER_FILE = 256;
 
-    private final int allUnits;
-    private final ReferenceQueue<Object> collected = new ReferenceQueue<>();
+    /** A look at all arrays costs little if it follows each eighth of the budget. */
+    private static final int LOOKS_PER_BUDGET = 8;
+
+    private final long budgetBytes;
+    private final Path directory;
+
+    /** The content that is on the heap. */
+    @GuardedBy("this")
+    private final List<Entry> entries = new ArrayList<>();
 
     @GuardedBy("this")
-    private final Map<Reference<?>, Integer> unitsByArray = new HashMap<>();
+    private long bytesSinceLook;
 
-    /** The oldest reader is first. */
+    /** The last move to a file. */
     @GuardedBy("this")
-    private final Map<Reference<Reader>, Integer> unitsByReader = new LinkedHashMap<>();
-
-    @GuardedBy("this")
-    private int usedUnits;
-
-    /** The units that have outlasted the last collection. Later ones are mostly garbage, which must not look like a shortage. */
-    @GuardedBy("this")
-    private int lastingUnits;
+    private CompletableFuture<@Nullable Void> move = completedFuture(null);
 
     @GuardedBy("this")
-    private long losses;
+    private long refused;
 
-    HeldArrays(int allUnits) {
-        this.allUnits = allUnits;
-    }
+    /** The content of one file, which stays for as long as this object is reachable. */
+    public static final class Held {
+        private final AtomicBoolean wasRead = new AtomicBoolean();
+        private volatile ByteBuffer bytes;
 
-    /** Returns false if the budget has no room for the array. */
-    public synchronized boolean tryHold(byte[] array) {
-        reuseCollected();
-        int units = NodeBudget.unitsOf(array.length);
-        boolean fits = usedUnits + units <= allUnits;
-        if (fits) {
-            count(array, units);
+        private Held(ByteBuffer bytes) {
+            this.bytes = bytes;
         }
-        return fits;
-    }
 
-    /** Lets the reader hold its array once there is room, unless nobody uses the reader by then. */
-    public synchronized void holdLater(Reader reader, int arrayBytes) {
-        unitsByReader.put(new WeakReference<>(reader, collected), NodeBudget.unitsOf(arrayBytes));
-    }
-
-    /** Notes that the heap has taken back an array that a reader still needs. */
-    public synchronized void noteLoss() {
-        losses++;
-    }
-
-    @GuardedBy("this")
-    private void count(byte[] array, int units) {
-        usedUnits += units;
-        unitsByArray.put(new PhantomReference<>(array, collected), units);
-    }
-
-    @GuardedBy("this")
-    private void reuseCollected() {
-        boolean hasNews = false;
-        for (Reference<?> gone = collected.poll(); gone != null; gone = collected.poll()) {
-            hasNews = true;
-            unitsByReader.remove(gone);
-            usedUnits -= Optional.ofNullable(unitsByArray.remove(gone)).orElse(0);
+        /** Notes that a read has ended. Most content is garbage from then on, so it counts only if it outlasts a collection. */
+        public void noteRead() {
+            wasRead.set(true);
         }
-        if (hasNews) {
-            admitReaders();
-            lastingUnits = usedUnits;
+
+        /** Returns the content in an array, which must not be changed. */
+        public ByteBuffer onHeap() {
+            ByteBuffer now = bytes;
+            return now.hasArray()
+                    ? now
+                    : ByteBuffer.allocate(now.remaining()).put(now.duplicate()).flip();
         }
     }
 
+    /** @param garbage refers to an object of the same age that nobody uses, so it tells whether the collector has judged this content */
+    private record Entry(
+            WeakReference<Held> content, WeakReference<Object> garbage, AtomicBoolean wasRead, int sizeBytes) {
+        boolean isCollected() {
+            return content.refersTo(null);
+        }
+
+        boolean seemsInUse() {
+            return !wasRead.get() || garbage.refersTo(null);
+        }
+    }
+
+    HeldArrays(long budgetBytes, Path directory) {
+        this.budgetBytes = budgetBytes;
+        this.directory = directory;
+    }
+
+    /**
+     * Completes when the heap has room for a further reader. Fails as unavailable if it has none, and the disk has none either.
+     *
+     * @param spooling writes the temporary files
+     */
+    public synchronized CompletableFuture<Held> hold(ByteBuffer content, Executor spooling, Store store) {
+        Held held = new Held(content);
+        entries.add(new Entry(
+                new WeakReference<>(held), new WeakReference<>(new Object()), held.wasRead, content.remaining()));
+        bytesSinceLook += content.remaining();
+        if (move.isCompletedExceptionally() || (move.isDone() && bytesSinceLook > budgetBytes / LOOKS_PER_BUDGET)) {
+            bytesSinceLook = 0;
+            List<Entry> excess = excess();
+            move = excess.isEmpty()
+                    ? completedFuture(null)
+                    : CompletableFuture.runAsync(() -> moveToFiles(excess, store), spooling);
+        }
+        return move.thenApply(moved -> held);
+    }
+
+    /** On a heap that is nearly full, the next collection would tell too late which content is in use. */
     @GuardedBy("this")
-    private void admitReaders() {
-        Iterator<Map.Entry<Reference<Reader>, Integer>> line =
-                unitsByReader.entrySet().iterator();
-        while (line.hasNext()) {
-            Map.Entry<Reference<Reader>, Integer> first = line.next();
-            int units = first.getValue();
-            if (usedUnits + units > allUnits) {
-                return;
+    private List<Entry> excess() {
+        entries.removeIf(Entry::isCollected);
+        Runtime jvm = Runtime.getRuntime();
+        boolean isHeapShort = jvm.maxMemory() - jvm.totalMemory() + jvm.freeMemory() < budgetBytes / 2;
+        List<Entry> counted = entries.stream()
+                .filter(entry -> isHeapShort || entry.seemsInUse())
+                .toList();
+        return sizeOf(counted) > budgetBytes ? counted : List.of();
+    }
+
+    private static long sizeOf(List<Entry> some) {
+        return some.stream().mapToLong(Entry::sizeBytes).sum();
+    }
+
+    private void moveToFiles(List<Entry> excess, Store store) {
+        try {
+            for (List<Entry> batch : Lists.partition(excess, ARRAYS_PER_FILE)) {
+                if (!store.usage().hasRoomForNew(sizeOf(batch))) {
+                    throw new IOException("the disk is full");
+                }
+                moveToFile(batch.stream()
+                        .map(entry -> entry.content.get())
+                        .filter(Objects::nonNull)
+                        .toList());
+                synchronized (this) {
+                    entries.removeAll(Set.copyOf(batch));
+                }
             }
-            Optional<byte[]> array = Optional.ofNullable(first.getKey().get()).flatMap(Reader::hold);
-            line.remove();
-            if (array.isPresent()) {
-                count(array.get(), units);
+        } catch (IOException unwritten) {
+            synchronized (this) {
+                refused++;
+            }
+            throw new CompletionException(new UnavailableException(
+                    "too many inline files are open on this node, and it cannot keep their content in " + directory
+                            + ": " + unwritten + ". Close some, or ask another node",
+                    unwritten));
+        }
+    }
+
+    private void moveToFile(List<Held> batch) throws IOException {
+        try (FileChannel file =
+                FileChannel.open(Files.createTempFile(directory, "open-", null), READ, WRITE, DELETE_ON_CLOSE)) {
+            for (Held held : batch) {
+                for (ByteBuffer rest = held.bytes.duplicate(); rest.hasRemaining(); ) {
+                    file.write(rest);
+                }
+            }
+            ByteBuffer mapped = file.map(FileChannel.MapMode.READ_ONLY, 0, file.size());
+            int offset = 0;
+            for (Held held : batch) {
+                int length = held.bytes.remaining();
+                held.bytes = mapped.slice(offset, length);
+                offset += length;
             }
         }
     }
 
     @Override
     public synchronized NodeBudget.Load load() {
-        reuseCollected();
-        return new NodeBudget.Load((double) lastingUnits / allUnits, 0, losses);
+        entries.removeIf(Entry::isCollected);
+        long usedBytes = sizeOf(entries.stream().filter(Entry::seemsInUse).toList());
+        return new NodeBudget.Load(Math.min(1, (double) usedBytes / budgetBytes), 0, refused);
     }
 }

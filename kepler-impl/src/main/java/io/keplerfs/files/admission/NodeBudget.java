@@ -85,8 +85,8 @@ public final class NodeBudget {
                 "inline_window",
                 new UploadWindow(
                         2 * UNIT_BYTES, Registers.ROUND_TIMEOUT.dividedBy(2), (long) MOST_MEDIUM_COMMITS * UNIT_BYTES));
-        // A unit of the large inline files that readers have open.
-        heldContent = add("held_content", new HeldArrays(count(heapBytes / 16 / UNIT_BYTES)));
+        // The bytes of the large inline files that readers have open.
+        heldContent = add("held_content", new HeldArrays(heapBytes / 8, directory));
         // A chunk that is read or sent, and a spare one for each that only slow owners still need.
         uploadBuffers = new ChunkBufferPool(
                 chunkBytes,

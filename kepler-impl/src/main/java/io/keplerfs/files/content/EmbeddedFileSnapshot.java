@@ -13,19 +13,22 @@ import io.keplerfs.files.context.AsyncCalls;
 import io.keplerfs.files.context.ChunkReader;
 import io.keplerfs.files.format.Manifest;
 import io.keplerfs.spi.Pin;
+import io.keplerfs.spi.Store;
 import io.keplerfs.values.ChunkId;
 import java.io.InputStream;
 import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import java.util.function.LongFunction;
 import java.util.function.Supplier;
 
 /**
  * Serves one version of a file from this node. Thread-safe.
  *
  * @param recheck asked when no node has a chunk. Fails if the version is gone, so that nothing is damaged
- * @param reclaimable has the inline content if the manifest lacks it
+ * @param large has the bytes of a large inline file, which the manifest then lacks
  */
 public record EmbeddedFileSnapshot(
         ChunkReader reader,
@@ -35,7 +38,7 @@ public record EmbeddedFileSnapshot(
         GetOptions options,
         AsyncCalls calls,
         Supplier<CompletableFuture<?>> recheck,
-        Optional<ReclaimableContent> reclaimable)
+        Optional<HeldArrays.Held> large)
         implements FileSnapshot, HeldContent {
 
     public EmbeddedFileSnapshot(
@@ -49,54 +52,49 @@ public record EmbeddedFileSnapshot(
         this(reader, partLists, info, manifest, options, calls, recheck, Optional.empty());
     }
 
-    /**
-     * Returns the snapshot for a caller that may keep it. Beyond the budget, the heap can take the content of a large inline file back.
-     *
-     * @param reread finds the manifest of this version again. It must not refer to the content
-     */
-    @SuppressWarnings("ByteBufferBackingArray") // the whole array is held
-    public EmbeddedFileSnapshot withinBudget(Supplier<CompletableFuture<Manifest>> reread) {
-        if (!(manifest.content() instanceof Manifest.Inline inline)
-                || inline.sizeBytes() <= NodeBudget.UNIT_BYTES
-                || reader.budget().heldContent.tryHold(inline.unchecked().array())) {
-            return this;
+    /** Completes with the snapshot for a caller that may keep it. See {@link HeldArrays#hold}. */
+    public CompletableFuture<EmbeddedFileSnapshot> withinBudget(Executor spooling, Store store) {
+        if (!(manifest.content() instanceof Manifest.Inline inline) || inline.sizeBytes() <= NodeBudget.UNIT_BYTES) {
+            return CompletableFuture.completedFuture(this);
         }
-        EmbeddedFileSnapshot bare = with(manifest.withContent(new Manifest.Inline(new byte[0])), Optional.empty());
-        HeldArrays budget = reader.budget().heldContent;
-        ReclaimableContent content = new ReclaimableContent(this, () -> {
-            budget.noteLoss();
-            return reread.get().thenApply(again -> bare.with(again, Optional.empty()));
-        });
-        budget.holdLater(content, inline.unchecked().array().length);
-        return with(bare.manifest, Optional.of(content));
+        Manifest bare = manifest.withContent(inline.withBytes(ByteBuffer.allocate(0)));
+        return reader.budget()
+                .heldContent
+                .hold(inline.unchecked(), spooling, store)
+                .thenApply(held -> {
+                    if (!calls.isOfApplication()) {
+                        // A gateway drops many snapshots unread, as for a HEAD, and has its own budget for the others.
+                        held.noteRead();
+                    }
+                    return new EmbeddedFileSnapshot(
+                            reader, partLists, info, bare, options, calls, recheck, Optional.of(held));
+                });
     }
 
-    private EmbeddedFileSnapshot with(Manifest other, Optional<ReclaimableContent> content) {
-        return new EmbeddedFileSnapshot(reader, partLists, info, other, options, calls, recheck, content);
+    /** The manifest with its inline content. */
+    public Manifest wholeManifest() {
+        return manifest.content() instanceof Manifest.Inline inline ? manifest.withContent(whole(inline)) : manifest;
     }
 
-    /** The manifest with its inline content. Empty if the heap has taken that back. */
-    public Optional<Manifest> wholeManifest() {
-        return reclaimable.isEmpty()
-                ? Optional.of(manifest)
-                : reclaimable.get().ifKept().map(EmbeddedFileSnapshot::manifest);
+    private Manifest.Inline whole(Manifest.Inline inline) {
+        return large.map(held -> inline.withBytes(held.onHeap())).orElse(inline);
     }
 
     @Override
     public InputStream stream(long offset, long length) {
         check(offset, length);
-        if (reclaimable.isPresent()) {
-            return reclaimable.get().stream(offset, length);
-        } else if (manifest.content() instanceof Manifest.Inline inline) {
-            return asAsked(inline).stream(info, (int) offset, (int) length);
-        }
         long end = offset + length;
+        if (manifest.content() instanceof Manifest.Inline inline) {
+            LongFunction<InputStream> restFrom = from -> asAsked(inline).stream(info, (int) from, (int) (end - from));
+            return large.isPresent() ? new HeldStream(large.get(), restFrom, offset, end) : restFrom.apply(offset);
+        }
         return new ChunkStream(reader.loop(), calls.running(), new FileRangeReader(this, offset, end), offset, end);
     }
 
     @Override
     public CompletableFuture<byte[]> readAsync(long offset, int length) {
         check(offset, length);
+        large.ifPresent(HeldArrays.Held::noteRead);
         Demand demand =
                 manifest.content() instanceof Manifest.Inline ? Demand.EXEMPT : Demand.of(Demand.Kind.CONTENT, options);
         return calls.ordinary().read(demand, () -> read(offset, length));
@@ -105,9 +103,7 @@ public record EmbeddedFileSnapshot(
     @Override
     public Optional<CompletableFuture<ByteBuffer>> held(long offset, int length) {
         check(offset, length);
-        if (reclaimable.isPresent()) {
-            return Optional.of(reclaimable.get().whole().thenCompose(whole -> HeldContent.view(whole, offset, length)));
-        }
+        large.ifPresent(HeldArrays.Held::noteRead);
         return manifest.content() instanceof Manifest.Inline inline
                 ? Optional.of(asAsked(inline)
                         .verified(info)
@@ -122,9 +118,7 @@ public record EmbeddedFileSnapshot(
 
     /** Reads a range into memory, for callers that must not block. Fails like {@link #stream}. */
     private CompletableFuture<byte[]> read(long offset, int length) {
-        if (reclaimable.isPresent()) {
-            return reclaimable.get().whole().thenCompose(whole -> whole.read(offset, length));
-        } else if (manifest.content() instanceof Manifest.Inline inline) {
+        if (manifest.content() instanceof Manifest.Inline inline) {
             return asAsked(inline).read(info, (int) offset, length);
         }
         return reader.budget()
@@ -154,7 +148,7 @@ public record EmbeddedFileSnapshot(
     }
 
     private Manifest.Inline asAsked(Manifest.Inline inline) {
-        return options.verifySha256() ? inline.withoutCrc() : inline;
+        return options.verifySha256() ? whole(inline).withoutCrc() : whole(inline);
     }
 
     private void check(long offset, long length) {

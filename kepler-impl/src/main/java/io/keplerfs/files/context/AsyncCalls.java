@@ -43,6 +43,11 @@ public record AsyncCalls(
         return new AsyncCalls(running, loop, registers, callbacks, completion, patience, wait, gate);
     }
 
+    /** False for gateways and for the work of the node itself. */
+    public boolean isOfApplication() {
+        return startup != null;
+    }
+
     public AsyncCalls behind(CallGate other) {
         return new AsyncCalls(running, loop, registers, callbacks, completion, patience, startup, other);
     }

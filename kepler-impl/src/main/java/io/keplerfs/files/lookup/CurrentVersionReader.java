@@ -108,14 +108,9 @@ public record CurrentVersionReader(
     public CompletableFuture<?> requireKept(RegisterKey key, VersionId version, Duration timeout) {
         return disk.read(tables -> pendingWrite(tables, key, version).isPresent())
                 .thenCompose(isPending -> isPending ? local(key) : newest(key, timeout))
-                .thenCompose(current -> requireIn(key, current, version));
-    }
-
-    /** Finds a version that a reader has opened. Fails like {@link #requireKept}. */
-    public CompletableFuture<StoredVersion> requireIn(RegisterKey key, RegisterValue current, VersionId version) {
-        return find(key, current, Optional.of(version))
+                .thenCompose(current -> find(key, current, Optional.of(version)))
                 .thenCompose(kept -> kept.isPresent()
-                        ? CompletableFuture.completedFuture(kept.get())
+                        ? CompletableFuture.completedFuture(kept)
                         : CompletableFuture.failedFuture(new UnavailableException("version " + version + " of "
                                 + ManifestCommitter.name(key)
                                 + " was replaced or deleted, and its content is gone. Open the file again with"

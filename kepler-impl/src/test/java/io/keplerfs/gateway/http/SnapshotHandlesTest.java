@@ -199,6 +199,21 @@ class SnapshotHandlesTest {
     }
 
     @Test
+    void aStreamOfALargeInlineFileNeedsNoConnection() throws Exception {
+        try (RealGateways large =
+                new RealGateways(1, options -> options.clusterSecret(SECRET).inlineLimitBytes(256 << 10))) {
+            byte[] content = put(large.nodes.get(0).cluster().bucket("box"), "inline", 250_000);
+            InputStream stream;
+            try (KeplerCluster client = KeplerCluster.connect(large.url(0), RealGateways.ROOT)) {
+                stream = client.bucket("box").open("inline");
+                client.bucket("box").delete("inline");
+            }
+
+            assertRest(stream, content, 0);
+        }
+    }
+
+    @Test
     void aDamagedOrMissingHandleIsRefused() throws IOException {
         put(embedded("box"), "damaged", 100_000);
         String handle = handleOf("box/damaged", ROOT);

@@ -26,7 +26,7 @@ import java.util.concurrent.CompletableFuture;
  *
  * <p>A get with {@code ?show=snapshot} returns {@code {"file":FileInfo,"headers","encrypted","content","handle"}}. A file within its
  * manifest has its bytes in {@code content}, in Base64, and any other file has a {@code handle}. If the node cannot read those
- * bytes, or lacks the memory for more than 64 KiB of them, both are absent. A download of a file in chunks above 64 KiB returns the handle in {@code X-Kepler-Handle} if the request has that
+ * bytes, both are absent. A download of a file in chunks above 64 KiB returns the handle in {@code X-Kepler-Handle} if the request has that
  * header with the value {@code wanted}. The value is {@code omitted} if the handle exceeds 1 KiB, or if the headers would exceed 3
  * KiB. A signed link gets no handle.
  *
@@ -61,10 +61,11 @@ record SnapshotHandles(GatewayContext gateway) {
             answer(exchange, file, Optional.empty(), handleOf(exchange, stored));
             return;
         }
-        if (!reserve(exchange, file.sizeBytes())) {
-            answer(exchange, file, Optional.empty(), Optional.empty());
-            return;
-        }
+        exchange.reserve(
+                MEMORY_PER_CONTENT_BYTE * file.sizeBytes(),
+                file.sizeBytes() >= LEAST_RESUMED_BYTES
+                        ? ConnectionBudget.Need.TRANSFER
+                        : ConnectionBudget.Need.REQUEST);
         CompletableFuture<FileSnapshot> readable =
                 file.isEncrypted() && !options.storedBytes() && gateway.cluster instanceof SavedSnapshots node
                         ? completedFuture(stored)
@@ -75,22 +76,6 @@ record SnapshotHandles(GatewayContext gateway) {
                 readable.thenCompose(open -> open.readAsync(0, (int) file.sizeBytes()))
                         .handle((bytes, unreadable) -> Optional.ofNullable(bytes)),
                 content -> answer(exchange, file, content, Optional.empty()));
-    }
-
-    /** Returns false if there is no memory for the content of a large inline file. The client then reads that by its version. */
-    private static boolean reserve(Exchange exchange, long sizeBytes) throws RefusedRequestException {
-        boolean isLarge = sizeBytes >= LEAST_RESUMED_BYTES;
-        try {
-            exchange.reserve(
-                    MEMORY_PER_CONTENT_BYTE * sizeBytes,
-                    isLarge ? ConnectionBudget.Need.TRANSFER : ConnectionBudget.Need.REQUEST);
-            return true;
-        } catch (RefusedRequestException noRoom) {
-            if (isLarge) {
-                return false;
-            }
-            throw noRoom;
-        }
     }
 
     private static void answer(Exchange exchange, FileInfo file, Optional<byte[]> content, Optional<String> handle) {
