@@ -202,7 +202,7 @@ record EmbeddedVersions(String bucket, FileServices services, AsyncCalls calls)
                             change.version(),
                             notes,
                             call,
-                            () -> services.edits.changeNotes(register, write, change, call)))
+                            () -> services.edits.changeNotes(register, seen, write, change, call)))
                     .thenApply(answer);
         });
     }

@@ -129,8 +129,6 @@ class LargeInlineFilesTest {
         cluster.put(1, "beside one full disk", content(0));
         cluster.pass(Duration.ofSeconds(2));
         full.add(cluster.node(3).store().nodeId());
-        cluster.put(1, "before the news", content(1));
-        cluster.pass(Duration.ofSeconds(2));
 
         Throwable refusal = cluster.failureOf(cluster.node(1).bucket().putAsync("refused", content(2)));
 

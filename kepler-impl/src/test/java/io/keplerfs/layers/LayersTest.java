@@ -78,7 +78,7 @@ class LayersTest {
             entry(
                     "cluster.register.value",
                     "BallotWindow ChangeFunction ChangeResult HybridClock ListResult ReadResult RegisterValue SeenWrites Summary"
-                            + " WriteFateResult"),
+                            + " SpaceUse WriteFateResult"),
             entry("cluster.view.policy", "Autopilot Candidacy DiskRules"),
             entry("cluster.view.release", "LevelStatus Release"),
             entry("cluster.repair.audit", "ManifestAudit PeriodicWalk Scrub VersionChunks"),

@@ -13,6 +13,7 @@ import io.keplerfs.spi.RegisterKey;
 import io.keplerfs.values.NodeId;
 import java.time.Duration;
 import java.util.List;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BiConsumer;
 import java.util.stream.Collectors;
@@ -21,8 +22,16 @@ import org.jspecify.annotations.Nullable;
 /**
  * Sends requests to the owners of a register and collects their answers. It also passes on what the answers say about
  * stages, and computes pauses and timeouts. Confined to the loop.
+ *
+ * @param seemFull gets the owners that refuse a write for lack of space. Thread-safe
  */
-record AcceptorClient(Loop loop, Rpc rpc, OwnerLookup ownerLookup, Duration roundTimeout, PeerLatencies latencies) {
+record AcceptorClient(
+        Loop loop,
+        Rpc rpc,
+        OwnerLookup ownerLookup,
+        Duration roundTimeout,
+        PeerLatencies latencies,
+        Set<NodeId> seemFull) {
     /** First pause after losing a race, about one round trip on a local network. It doubles with each further one. */
     private static final Duration FIRST_PAUSE = Duration.ofMillis(4);
 
@@ -93,6 +102,8 @@ record AcceptorClient(Loop loop, Rpc rpc, OwnerLookup ownerLookup, Duration roun
                 ownerLookup.peerIsAhead(owner, stale.stage());
             } else if (answer instanceof Behind behind) {
                 ownerLookup.peerIsBehind(owner, behind.stage());
+            } else if (answer instanceof RegisterAnswer.Full) {
+                seemFull.add(owner);
             }
             action.accept(answer, failure);
         });

@@ -25,6 +25,7 @@ import io.keplerfs.cluster.register.RegisterRequest.Recall;
 import io.keplerfs.cluster.register.RegisterRequest.StampedAfter;
 import io.keplerfs.cluster.register.value.OlderWrites;
 import io.keplerfs.cluster.register.value.RegisterValue;
+import io.keplerfs.cluster.register.value.SpaceUse;
 import io.keplerfs.cluster.rpc.MessageKind;
 import io.keplerfs.cluster.rpc.Rpc;
 import io.keplerfs.cluster.run.Run;
@@ -73,7 +74,7 @@ public record AcceptorServer(
     /** What an owner needs to serve change feeds. */
     public record Feeds(Run run, FeedWakeups wakeups) {}
 
-    /** Values up to this size are accepted on a full disk: tombstones, leases and manifests of small uploads. */
+    /** A value without new content may grow by so much on a full disk. That is enough for tombstones, leases and manifests of small uploads. */
     private static final int SMALL_BYTES = 512;
 
     /** The values of a bulk query end with the one that reaches this size. They may have grown since the sender asked for their sizes. */
@@ -263,10 +264,6 @@ public record AcceptorServer(
         }
     }
 
-    /**
-     * Refuses a value that takes more space than a full disk has left for it. Small values are accepted even then,
-     * because deletes give space back and leases must go on. Coordinators refuse large values earlier.
-     */
     private Acceptor.Step acceptIfRoom(RegisterRow row, Accept accept, RegisterValue value) {
         if (accept.base().isPresent()
                 && !Acceptor.addsNothing(row, accept.ballot(), accept.base().get(), value)) {
@@ -278,10 +275,7 @@ public record AcceptorServer(
             // A proxy has repeated a first attempt. Its proposer has not asked this owner about earlier ones.
             return Acceptor.refuseRepetition(row, accept.ballot());
         }
-        int bytes = accept.value().length;
-        boolean grows = bytes > Math.max(SMALL_BYTES, row.value().length)
-                && !accept.key().bucket().equals(OwnerLookup.VIEW_BUCKET);
-        if (!grows || store.usage().hasRoomForCopy(bytes)) {
+        if (hasRoom(row, accept)) {
             byte[] stored = hides.test(accept.key(), value) ? RegisterValue.hide(accept.value()) : accept.value();
             Acceptor.Step step = Acceptor.accept(row, accept.ballot(), accept.next(), value, stored);
             if (step.changed()) {
@@ -289,9 +283,27 @@ public record AcceptorServer(
             }
             return step;
         }
+        if (accept.use() != SpaceUse.COPY) {
+            return Acceptor.Step.none(row, new RegisterAnswer.Full());
+        }
         Store.Usage usage = store.usage();
         String room = usage.freeBytes() + " bytes free, " + usage.reserveBytes() + " reserved for deletes";
         return Acceptor.Step.none(row, new Unfit("disk full: " + room));
+    }
+
+    /** Deletes give space back, and leases must go on. An accept that arrives twice must get the same answer twice. */
+    private boolean hasRoom(RegisterRow row, Accept accept) {
+        int bytes = accept.value().length;
+        if (accept.key().bucket().equals(OwnerLookup.VIEW_BUCKET)
+                || accept.ballot().compareTo(row.accepted()) <= 0) {
+            return true;
+        }
+        return switch (accept.use()) {
+            case DELETE -> true;
+            case NEW_CONTENT -> store.usage().hasRoomForNew(bytes);
+            case COPY, CHANGE ->
+                bytes - row.value().length <= SMALL_BYTES || store.usage().hasRoomForCopy(bytes);
+        };
     }
 
     /** Refusals are written like promises, because what they report must be durable too. */

@@ -60,4 +60,10 @@ public record OwnerSets(UUID cluster, long stage, List<List<NodeId>> sets) {
     boolean isMajority(Collection<NodeId> of) {
         return isMajority(of::contains);
     }
+
+    /** Says why a write is refused if so many owners have no room. */
+    public String describeFull(int count) {
+        return "the disks of " + count + " of its " + owners().size()
+                + " owners are full. Nothing was changed. Delete files, or add disks or nodes";
+    }
 }

@@ -31,6 +31,7 @@ import java.util.Optional;
  * 14 each      list of the answers 2, 3 and 6
  * 15 recalled  bool may have accepted the write, bool remembers it
  * 16 repeated  the owner has accepted this write before
+ * 17 full      the disk has no room for this new write
  * </pre>
  *
  * <p>"Voted" is false for an inherited value. In 8, a key that stands for a folder has a zero ballot and an empty
@@ -95,6 +96,7 @@ sealed interface RegisterAnswer {
             case 13 -> new Held(in.list(one -> new Held.Value(one.ballot(), one.bool(), one.uint(), one.bytes())));
             case 15 -> new Recalled(in.bool(), in.bool());
             case 16 -> new Repeated();
+            case 17 -> new Full();
             default -> throw new MalformedMessageException("no register answer has the code " + code);
         };
     }
@@ -218,6 +220,19 @@ sealed interface RegisterAnswer {
         @Override
         public String why() {
             return "is still in ownership stage " + stage;
+        }
+    }
+
+    /** The disk of the owner has no room for a new write. Only an accept that tells its use of space gets this answer. */
+    record Full() implements Denial {
+        @Override
+        public void write(WireWriter out) {
+            out.u8(17);
+        }
+
+        @Override
+        public String why() {
+            return "has a full disk";
         }
     }
 

@@ -3,6 +3,7 @@ package io.keplerfs.cluster.register;
 import io.keplerfs.base.wire.MalformedMessageException;
 import io.keplerfs.base.wire.WireReader;
 import io.keplerfs.base.wire.WireWriter;
+import io.keplerfs.cluster.register.value.SpaceUse;
 import io.keplerfs.cluster.rpc.MessageKind;
 import io.keplerfs.cluster.run.Run;
 import io.keplerfs.spi.Ballot;
@@ -22,8 +23,7 @@ import java.util.Optional;
  * kind        u8, {@link MessageKind}
  * stage       long, ownership stage of the proposer, ignored for registers that decide views
  * PREPARE     register key, ballot, uuid write
- * ACCEPT      register key, ballot, bytes value, ballot next, [ ballot base,
- *             [ bool only on that base: the value is a delta against the base ] ]
+ * ACCEPT      register key, ballot, bytes value, ballot next, [ ballot base ], [ u8 flags ]
  * QUERY       register key, bool with value, [ bool only its summary ]
  * LIST        text bucket, list of uint shard, text prefix, text delimiter, text after, uint limit, bool with payload,
  *             list of text key, [ bool only visible ]
@@ -32,6 +32,9 @@ import java.util.Optional;
  * BULK_QUERY  list of register key, bool with values
  * BULK_ACCEPT list of (register key, ballot, bytes value)
  * </pre>
+ *
+ * <p>An accept without flags has a whole value, which counts only on the base if there is one. The flags are 1 for "only on the base", 2 for
+ * "the value is whole, and no delta against the base", and four times the ordinal of its {@link SpaceUse}.
  *
  * <p>A bulk request has at most 512 registers. STAMPED has at most 64 prefixes, with 2 KiB together.
  */
@@ -109,35 +112,55 @@ sealed interface RegisterRequest {
             byte[] value,
             Ballot next,
             Optional<Ballot> base,
-            Optional<Ballot> deltaOf)
+            Optional<Ballot> deltaOf,
+            SpaceUse use)
             implements RegisterRequest {
+        private static final int ONLY_ON_BASE = 1;
+        private static final int WHOLE = 2;
+        private static final int USE_SHIFT = 2;
+
         Accept(long stage, RegisterKey key, Ballot ballot, byte[] value, Ballot next) {
-            this(stage, key, ballot, value, next, Optional.empty(), Optional.empty());
+            this(stage, key, ballot, value, next, Optional.empty(), Optional.empty(), SpaceUse.COPY);
         }
 
         private static Accept read(long stage, WireReader in) {
             Accept plain = new Accept(stage, in.register(), in.ballot(), in.bytes(), in.ballot());
+            Optional<Ballot> base = in.remaining() > 1 ? Optional.of(in.ballot()) : Optional.empty();
             if (in.remaining() == 0) {
-                return plain;
+                return base.map(plain::onlyOn).orElse(plain);
             }
-            Ballot base = in.ballot();
-            if (in.remaining() == 0) {
-                return plain.onlyOn(base);
+            int flags = in.u8();
+            boolean isOnlyOnBase = (flags & ONLY_ON_BASE) != 0;
+            boolean isDelta = (flags & WHOLE) == 0;
+            if (flags >> USE_SHIFT >= SpaceUse.values().length || base.isPresent() != (isOnlyOnBase || isDelta)) {
+                throw new MalformedMessageException("an accept has the flags " + flags + " and the base " + base);
             }
-            return (in.bool() ? plain.onlyOn(base) : plain).asDelta(plain.value, base);
+            return new Accept(
+                    stage,
+                    plain.key,
+                    plain.ballot,
+                    plain.value,
+                    plain.next,
+                    base.filter(any -> isOnlyOnBase),
+                    base.filter(any -> isDelta),
+                    SpaceUse.values()[flags >> USE_SHIFT]);
         }
 
         Accept onlyOn(Ballot accepted) {
-            return new Accept(stage, key, ballot, value, next, Optional.of(accepted), deltaOf);
+            return new Accept(stage, key, ballot, value, next, Optional.of(accepted), deltaOf, use);
         }
 
         Accept asDelta(byte[] delta, Ballot against) {
             assert base.orElse(against).equals(against) : "the message has one ballot for both";
-            return new Accept(stage, key, ballot, delta, next, base, Optional.of(against));
+            return new Accept(stage, key, ballot, delta, next, base, Optional.of(against), use);
         }
 
         Accept asWhole(byte[] whole) {
-            return new Accept(stage, key, ballot, whole, next, base, Optional.empty());
+            return new Accept(stage, key, ballot, whole, next, base, Optional.empty(), use);
+        }
+
+        Accept withUse(SpaceUse other) {
+            return new Accept(stage, key, ballot, value, next, base, deltaOf, other);
         }
 
         public Accept {
@@ -155,7 +178,10 @@ sealed interface RegisterRequest {
                     .bytes(value)
                     .ballot(next);
             deltaOf.or(() -> base).ifPresent(out::ballot);
-            return deltaOf.isPresent() ? out.bool(base.isPresent()) : out;
+            int flags = (base.isPresent() ? ONLY_ON_BASE : 0)
+                    | (deltaOf.isEmpty() ? WHOLE : 0)
+                    | (use.ordinal() << USE_SHIFT);
+            return deltaOf.isPresent() || use != SpaceUse.COPY ? out.u8(flags) : out;
         }
     }
 

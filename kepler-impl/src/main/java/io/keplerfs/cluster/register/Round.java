@@ -7,6 +7,7 @@ import io.keplerfs.spi.TransportException;
 import io.keplerfs.values.NodeId;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -34,6 +35,7 @@ final class Round {
     private final Map<NodeId, Failure> failures = new LinkedHashMap<>();
     private final CompletableFuture<List<NodeId>> missing = new CompletableFuture<>();
     private final Map<NodeId, Long> acceptedTimes = new LinkedHashMap<>();
+    private final Set<NodeId> full = new LinkedHashSet<>(0);
     private long highestRefusedTime;
     private boolean metRepetition;
 
@@ -79,6 +81,9 @@ final class Round {
             failures.put(owner, new Failure(refused.why(), ballot -> ballot.compareTo(refused.accepted()) > 0));
         } else {
             metRepetition |= answer instanceof RegisterAnswer.Repeated;
+            if (answer instanceof RegisterAnswer.Full) {
+                full.add(owner);
+            }
             // Other refusals are not for good. The owner may accept a copy of the request that is still under way.
             String why = answer instanceof Denial denial ? denial.why() : "sent an answer of another type";
             failures.put(owner, new Failure(why, ballot -> false));
@@ -146,6 +151,11 @@ final class Round {
     /** Completes when every owner has answered or timed out, with the owners that did not agree. */
     CompletableFuture<List<NodeId>> missing() {
         return missing;
+    }
+
+    /** The owners that have refused an accept for lack of space. */
+    Set<NodeId> full() {
+        return full;
     }
 
     /** Whether an owner has refused an accept because it remembers an earlier attempt of the write. */

@@ -3,6 +3,7 @@ package io.keplerfs.cluster.register;
 import io.keplerfs.base.wire.BucketNames;
 import io.keplerfs.cluster.register.value.BallotWindow;
 import io.keplerfs.cluster.register.value.ChangeFunction;
+import io.keplerfs.cluster.register.value.SpaceUse;
 import io.keplerfs.spi.RegisterKey;
 import io.keplerfs.values.VersionId;
 import java.util.List;
@@ -57,6 +58,10 @@ record WriteTask(
         return combined.isEmpty()
                 ? terms.ballots()
                 : combined.stream().map(WriteTask::window).reduce(BallotWindow.ANY, BallotWindow::and);
+    }
+
+    SpaceUse spaceUse() {
+        return any(task -> task.change.spaceUse() == SpaceUse.NEW_CONTENT) ? SpaceUse.NEW_CONTENT : change.spaceUse();
     }
 
     boolean needsCurrent() {

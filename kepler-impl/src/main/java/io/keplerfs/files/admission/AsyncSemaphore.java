@@ -75,7 +75,7 @@ public final class AsyncSemaphore implements NodeBudget.Limit {
         return taken;
     }
 
-    private synchronized boolean tryTake(int permits) {
+    synchronized boolean tryTake(int permits) {
         boolean free = available >= permits && waiting.isEmpty();
         available -= free ? permits : 0;
         return free;
@@ -84,6 +84,10 @@ public final class AsyncSemaphore implements NodeBudget.Limit {
     /** Completes when a permit was taken. Fails with {@link UnavailableException} after the timeout. */
     public CompletableFuture<@Nullable Void> acquire(Loop loop, Duration timeout) {
         return acquire(loop, 1, timeout, null);
+    }
+
+    CompletableFuture<@Nullable Void> acquire(Loop loop, int permits, Duration timeout) {
+        return acquire(loop, permits, timeout, null);
     }
 
     /** The same for an upload, which waits for as long as the holders {@linkplain #noteProgress make progress}. */

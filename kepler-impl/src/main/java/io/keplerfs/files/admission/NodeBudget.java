@@ -41,6 +41,7 @@ public final class NodeBudget {
     public final AsyncSemaphore workers;
     public final AsyncSemaphore mediumStreams;
     public final AsyncSemaphore mediumCommits;
+    public final AsyncSemaphore readingCommits;
     public final UploadWindow inlineWindow;
     public final HeldArrays heldContent;
     public final ChunkBufferPool uploadBuffers;
@@ -77,9 +78,17 @@ public final class NodeBudget {
         workers = share("workers", MOST_WORKERS, "too many async puts of streams run on this node");
         // A unit that was read to see whether a stream fits into its manifest. Further streams become chunks.
         mediumStreams = optionalShare("medium_streams", MOST_STREAMS);
-        // A unit of content, of which the register of a put holds some six copies.
+        // A unit of content, of which a commit holds some six copies.
         mediumCommits = share(
-                "medium_commits", MOST_MEDIUM_COMMITS, "too many puts run on this node, or other nodes are too slow");
+                "medium_commits",
+                MOST_MEDIUM_COMMITS,
+                "too many writes of inline files run on this node, or other nodes are too slow");
+        // A commit of little content, such as a delete, may still read a large inline file. It then holds some four
+        // copies.
+        readingCommits = share(
+                "reading_commits",
+                Math.max(LEAST_RUNNING, heapBytes / 4 / (4 * 2 * UNIT_BYTES)),
+                "too many deletes and conditional puts run on this node, or other nodes are too slow");
         // An accept must cross the links within its round, whereas a chunk has as long as bytes move.
         inlineWindow = add(
                 "inline_window",

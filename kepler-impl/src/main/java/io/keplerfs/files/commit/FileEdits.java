@@ -8,6 +8,7 @@ import io.keplerfs.base.async.Deadline;
 import io.keplerfs.cluster.register.Terms;
 import io.keplerfs.cluster.register.value.ChangeResult;
 import io.keplerfs.cluster.register.value.RegisterValue;
+import io.keplerfs.cluster.register.value.SpaceUse;
 import io.keplerfs.files.context.CallContext;
 import io.keplerfs.files.context.ManifestCommitter;
 import io.keplerfs.files.format.History;
@@ -25,13 +26,17 @@ import java.util.function.Supplier;
 /** Commits the changes of a file that make no new version. Thread-safe. */
 public record FileEdits(
         BucketCatalog buckets, HistoryWriter history, CurrentVersionReader versions, WriteTurns queues) {
-    /** Completes with the changed version. A change of the current version waits in the queue of the file, as an append does. */
+    /**
+     * Completes with the changed version. A change of the current version waits in the queue of the file, as an append does.
+     *
+     * @param seen the file as the caller has read it
+     */
     public CompletableFuture<FileInfo> changeNotes(
-            RegisterKey key, VersionId write, FileChange.NewNotes change, CallContext call) {
-        Annotation edit = new Annotation(key, change);
+            RegisterKey key, FileInfo seen, VersionId write, FileChange.NewNotes change, CallContext call) {
+        Annotation edit = new Annotation(key, change, seen.sizeBytes());
         Supplier<CompletableFuture<FileInfo>> commit = () ->
                 commit(key, write, edit, Terms.quorum(call, call.left())).thenApply(done -> edit.changed.orElseThrow());
-        return change.version().isPresent() ? commit.get() : queues.inTurn(key, seen -> commit.get());
+        return change.version().isPresent() ? commit.get() : queues.inTurn(key, writes -> commit.get());
     }
 
     /**
@@ -40,6 +45,9 @@ public record FileEdits(
      */
     public CompletableFuture<RegisterValue> changeNotesAfter(
             RegisterKey key, RegisterValue read, VersionId write, Notes notes, Terms terms) {
+        int expectedBytes = StoredVersion.current(read)
+                .map(version -> version.manifest().inlineBytes())
+                .orElse(0);
         HistoryEdit edit = new HistoryEdit() {
             @Override
             public History apply(RegisterValue current, History before) throws KeplerException {
@@ -53,6 +61,11 @@ public record FileEdits(
             @Override
             public boolean isLikelyToWrite() {
                 return true;
+            }
+
+            @Override
+            public int expectedBytes() {
+                return expectedBytes;
             }
         };
         return commit(key, write, edit, terms).thenApply(ChangeResult.Done::value);
@@ -76,11 +89,18 @@ public record FileEdits(
     private final class Annotation implements HistoryEdit {
         private final RegisterKey key;
         private final FileChange.NewNotes change;
+        private final long sizeBytes;
         private volatile Optional<FileInfo> changed = Optional.empty();
 
-        Annotation(RegisterKey key, FileChange.NewNotes change) {
+        Annotation(RegisterKey key, FileChange.NewNotes change, long sizeBytes) {
             this.key = key;
             this.change = change;
+            this.sizeBytes = sizeBytes;
+        }
+
+        @Override
+        public int expectedBytes() {
+            return sizeBytes <= history.limits.largeBytes() ? (int) sizeBytes : 0;
         }
 
         @Override
@@ -135,6 +155,16 @@ public record FileEdits(
             return change.name().equals(VersionId.NONE) && before.hasUnversioned()
                     ? Optional.empty()
                     : Optional.of(find(before).isPresent() ? apply(current, before) : before);
+        }
+
+        @Override
+        public boolean readsAnyFile() {
+            return true;
+        }
+
+        @Override
+        public SpaceUse spaceUse() {
+            return SpaceUse.DELETE;
         }
 
         @Override

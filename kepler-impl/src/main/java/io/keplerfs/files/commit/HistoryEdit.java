@@ -2,6 +2,7 @@ package io.keplerfs.files.commit;
 
 import io.keplerfs.KeplerException;
 import io.keplerfs.cluster.register.value.RegisterValue;
+import io.keplerfs.cluster.register.value.SpaceUse;
 import io.keplerfs.files.format.History;
 import io.keplerfs.values.VersionId;
 import java.util.List;
@@ -68,6 +69,21 @@ public interface HistoryEdit {
     /** Whether the edit expects older versions, which stay as they are. A wrong answer costs only time. */
     default boolean keepsOlderVersions() {
         return true;
+    }
+
+    /** How much inline content the new value probably has. A wrong answer costs only time. */
+    default int expectedBytes() {
+        return 0;
+    }
+
+    /** Whether the present value may have much more content than {@link #expectedBytes} tells. */
+    default boolean readsAnyFile() {
+        return false;
+    }
+
+    /** What the edit does to the disks, as far as its last run tells. */
+    default SpaceUse spaceUse() {
+        return SpaceUse.CHANGE;
     }
 
     /** The fencing token of the writer. */

@@ -5,6 +5,7 @@ import io.keplerfs.KeplerException;
 import io.keplerfs.base.async.Loop;
 import io.keplerfs.cluster.register.value.ChangeResult;
 import io.keplerfs.cluster.register.value.RegisterValue;
+import io.keplerfs.cluster.register.value.SpaceUse;
 import io.keplerfs.files.context.WriteCondition;
 import io.keplerfs.files.format.History;
 import io.keplerfs.files.format.HistoryFormat;
@@ -109,6 +110,27 @@ final class NewVersion implements HistoryEdit {
         }
         return Optional.of(() -> buckets.requireSpace(key.bucket(), BucketCatalog.CHECK_TIMEOUT)
                 .thenRun(() -> excusedUntilNanos = loop.nanoTime() + BucketCatalog.CACHE_TIME.toNanos()));
+    }
+
+    @Override
+    public int expectedBytes() {
+        return manifest.inlineBytes() + manifest.tail().sizeBytes();
+    }
+
+    /** The renewal of a lease replaces an empty file, and must not wait behind other commits. */
+    @Override
+    public boolean readsAnyFile() {
+        boolean isLease = !isDelete() && manifest.sizeBytes() == 0 && namesItsBase();
+        return !isLease && !isBlind();
+    }
+
+    /** Chunks have passed the check of space on their own way. */
+    @Override
+    public SpaceUse spaceUse() {
+        if (isDelete()) {
+            return SpaceUse.DELETE;
+        }
+        return expectedBytes() > 0 ? SpaceUse.NEW_CONTENT : SpaceUse.CHANGE;
     }
 
     @Override

@@ -4,6 +4,7 @@ import io.keplerfs.Durability;
 import io.keplerfs.FileInfo;
 import io.keplerfs.InvalidRequestException;
 import io.keplerfs.PutOptions;
+import io.keplerfs.UnavailableException;
 import io.keplerfs.cluster.register.value.BallotWindow;
 import io.keplerfs.files.admission.Demand;
 import io.keplerfs.files.content.FileEncryption;
@@ -17,6 +18,7 @@ import io.keplerfs.files.format.Manifest;
 import io.keplerfs.files.format.NameRules;
 import io.keplerfs.files.usage.QuotaGuard;
 import io.keplerfs.spi.RegisterKey;
+import io.keplerfs.spi.Store;
 import io.keplerfs.values.VersionId;
 import java.util.List;
 import java.util.Set;
@@ -29,7 +31,6 @@ public record FilePut(
         NodeContext node,
         InlineFiles inline,
         InlineCompression compression,
-        RoomCheck room,
         ChunkedPut chunked,
         FileCommitter committer,
         QuotaGuard quotas,
@@ -159,16 +160,25 @@ public record FilePut(
     /** Puts the stored bytes of a file that fits into its manifest. A small copy or join ends here too. */
     CompletableFuture<FileInfo> putInline(PutTarget put, Manifest.Inline content) {
         int sizeBytes = content.sizeBytes();
-        return node.registers().chosenOrNewVersion(put.options().version()).thenCompose(version -> {
-            Supplier<CompletableFuture<FileInfo>> commit =
-                    () -> compression.toStore(content).thenCompose(stored -> commit(put, version, stored));
-            return room.require(put, sizeBytes)
-                    .thenCompose(enough -> inline.inTurn(
-                            node.loop(),
-                            sizeBytes,
-                            put.call().deadline,
-                            () -> quotas.commitInline(put, sizeBytes, commit)));
-        });
+        if (put.isFast() && sizeBytes > 0 && !node.store().usage().hasRoomForNew(sizeBytes)) {
+            return CompletableFuture.failedFuture(noRoomForFast(put));
+        }
+        return node.registers()
+                .chosenOrNewVersion(put.options().version())
+                .thenCompose(version -> quotas.commitInline(
+                        put,
+                        sizeBytes,
+                        () -> compression.toStore(content).thenCompose(stored -> commit(put, version, stored))));
+    }
+
+    /** A fast put passes no commit at the owners, which checks the space for all others. */
+    private UnavailableException noRoomForFast(PutTarget put) {
+        Store.Usage usage = node.store().usage();
+        return UnavailableException.noSpace(
+                "put " + put.name() + ": the disk of this node is full (" + usage.freeBytes() + " bytes free, "
+                        + usage.newBytesFloor()
+                        + " are kept for deletes and repair), and a fast put is stored there first. Delete files, add disk, or ask another node",
+                null);
     }
 
     private CompletableFuture<FileInfo> commit(PutTarget put, VersionId version, Manifest.Inline content) {

@@ -2,8 +2,6 @@ package io.keplerfs.files.write;
 
 import io.keplerfs.Durability;
 import io.keplerfs.PutOptions;
-import io.keplerfs.base.async.Deadline;
-import io.keplerfs.base.async.Loop;
 import io.keplerfs.files.admission.NodeBudget;
 import io.keplerfs.files.context.UploadSource;
 import io.keplerfs.settings.Settings;
@@ -12,7 +10,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.BiFunction;
 import java.util.function.Function;
 import java.util.function.Predicate;
-import java.util.function.Supplier;
 
 /**
  * Decides which files are stored within their manifest, and bounds the memory of their puts. Thread-safe.
@@ -153,13 +150,5 @@ public final class InlineFiles {
     /** Whether the put of an inline file of this size must pass {@link NodeBudget#inlineWindow}. */
     boolean needsWindow(int sizeBytes) {
         return sizeBytes > Math.max(smallBytes, mediumBytes);
-    }
-
-    /** Runs the commit of a file. One above the default size of small files waits for its turn. */
-    <T> CompletableFuture<T> inTurn(
-            Loop loop, int sizeBytes, Deadline deadline, Supplier<CompletableFuture<T>> commit) {
-        return sizeBytes <= Settings.SMALL_INLINE_BYTES
-                ? commit.get()
-                : budget.mediumCommits.inTurn(loop, NodeBudget.unitsOf(sizeBytes), deadline.leftToWait(), commit);
     }
 }

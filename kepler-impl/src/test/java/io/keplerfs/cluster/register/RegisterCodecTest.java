@@ -8,6 +8,7 @@ import io.keplerfs.base.wire.WireReader;
 import io.keplerfs.cluster.register.RegisterAnswer.Denial;
 import io.keplerfs.cluster.register.value.ChangeFunction;
 import io.keplerfs.cluster.register.value.RegisterValue;
+import io.keplerfs.cluster.register.value.SpaceUse;
 import io.keplerfs.cluster.rpc.MessageKind;
 import io.keplerfs.cluster.run.Run;
 import io.keplerfs.spi.Ballot;
@@ -40,6 +41,13 @@ class RegisterCodecTest {
             new RegisterRequest.Accept(6, KEY, BALLOT, BYTES, Ballot.ZERO)
                     .onlyOn(BALLOT)
                     .asDelta(BYTES, BALLOT),
+            new RegisterRequest.Accept(6, KEY, BALLOT, BYTES, Ballot.ZERO).withUse(SpaceUse.NEW_CONTENT),
+            new RegisterRequest.Accept(6, KEY, BALLOT, BYTES, Ballot.ZERO)
+                    .onlyOn(Ballot.ZERO)
+                    .withUse(SpaceUse.DELETE),
+            new RegisterRequest.Accept(6, KEY, BALLOT, BYTES, Ballot.ZERO)
+                    .asDelta(BYTES, BALLOT)
+                    .withUse(SpaceUse.CHANGE),
             new RegisterRequest.Recall(6, KEY, ID),
             new RegisterRequest.Query(6, KEY, true),
             new RegisterRequest.Query(6, KEY, true, true),
@@ -65,6 +73,7 @@ class RegisterCodecTest {
             new RegisterAnswer.Refused(BALLOT, Ballot.ZERO),
             new RegisterAnswer.LacksBase(),
             new RegisterAnswer.Repeated(),
+            new RegisterAnswer.Full(),
             new RegisterAnswer.Recalled(true, false),
             new RegisterAnswer.Stale(4),
             new RegisterAnswer.Behind(4),

@@ -3,13 +3,11 @@ package io.keplerfs.files.write;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.keplerfs.PutOptions;
-import io.keplerfs.base.async.Deadline;
 import io.keplerfs.files.context.TestCalls;
 import io.keplerfs.files.context.UploadSource;
 import io.keplerfs.sim.SimLoop;
 import io.keplerfs.sim.SimProcess;
 import java.io.ByteArrayInputStream;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -18,7 +16,6 @@ import org.junit.jupiter.api.Test;
 /** Tests that many puts of medium files need bounded memory. */
 class InlineFilesTest {
     private static final int SMALL = 16 * 1024;
-    private static final int MOST_COMMITS = 64;
     private static final int MOST_STREAMS = 256;
 
     private final SimLoop time = new SimLoop(1);
@@ -35,34 +32,6 @@ class InlineFilesTest {
     private CompletableFuture<Boolean> begin() {
         running.add(new CompletableFuture<>());
         return running.get(running.size() - 1);
-    }
-
-    private void commit(int sizeBytes) {
-        inline.inTurn(loop, sizeBytes, Deadline.after(loop, Duration.ofMinutes(1)), this::begin);
-    }
-
-    @Test
-    void mediumFilesWaitForTheirTurnAndSmallOnesPassThem() {
-        for (int i = 0; i < MOST_COMMITS + 5; i++) {
-            commit(SMALL + 1);
-        }
-        assertThat(running).hasSize(MOST_COMMITS);
-
-        commit(SMALL);
-        assertThat(running).hasSize(MOST_COMMITS + 1);
-
-        running.get(0).completeExceptionally(new IllegalStateException("failed"));
-        time.runUntil(() -> false, Duration.ofSeconds(1));
-        assertThat(running).hasSize(MOST_COMMITS + 2);
-    }
-
-    @Test
-    void commitsOfLargeFilesHoldNoMoreBytesThanThoseOfMediumOnes() {
-        for (int i = 0; i < MOST_COMMITS; i++) {
-            commit(16 * SMALL);
-        }
-
-        assertThat(running).hasSize(MOST_COMMITS / 4);
     }
 
     /** Begins the put of a stream of this size, which does not end. */

@@ -42,6 +42,11 @@ public interface ChangeFunction {
         return false;
     }
 
+    /** What the write that {@link #apply} has decided last does to the disks. */
+    default SpaceUse spaceUse() {
+        return SpaceUse.COPY;
+    }
+
     /** Writes the payload over any value. */
     static ChangeFunction overwriteWith(byte[] payload) {
         return always(new Write(payload, false));
