@@ -1,21 +1,19 @@
 package io.keplerfs;
 
 import io.keplerfs.text.FileKinds;
+import io.keplerfs.work.SourceFile;
 import java.io.IOException;
 import java.nio.file.FileSystemException;
-import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.attribute.BasicFileAttributes;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Optional;
 
 /** Sends one local file in the parts of its layout. Confined to the calling thread, which also tells the progress. */
 final class LocalFileUpload {
     private final Path source;
-    private final BasicFileAttributes before;
+    private final SourceFile file;
     private final PartLayout layout;
     private final PutOptions options;
 
@@ -27,10 +25,10 @@ final class LocalFileUpload {
 
     LocalFileUpload(Path source, PutOptions options) throws IOException {
         this.source = source;
-        this.before = Files.readAttributes(source, BasicFileAttributes.class);
-        this.layout = new PartLayout(before.size());
+        this.file = SourceFile.of(source);
+        this.layout = new PartLayout(file.before().size());
         this.options = options;
-        if (!FileKinds.isFile(source, before)) {
+        if (!FileKinds.isFile(source, file.before())) {
             throw new FileSystemException(source.toString(), null, "only a regular file can be sent in parts");
         }
     }
@@ -78,7 +76,7 @@ final class LocalFileUpload {
         presentBytes = sender.storedBytes();
         try {
             sendMissing(sender);
-            requireUnchanged();
+            file.requireUnchanged();
             return sender.complete(options);
         } catch (IOException | RuntimeException failure) {
             sender.stop();
@@ -110,19 +108,6 @@ final class LocalFileUpload {
         FileRange content = new FileRange(source, layout, part);
         begun.put(part, content);
         return content;
-    }
-
-    /** Each part opens the file anew. So a file that was changed or replaced would be stored as a mix of two contents. */
-    private void requireUnchanged() throws IOException {
-        BasicFileAttributes now = Files.readAttributes(source, BasicFileAttributes.class);
-        if (now.size() != before.size()
-                || !now.lastModifiedTime().equals(before.lastModifiedTime())
-                || !Objects.equals(now.fileKey(), before.fileKey())) {
-            throw new FileSystemException(
-                    source.toString(),
-                    null,
-                    "the file changed while it was sent. Put it again. Send a file that keeps growing as a stream");
-        }
     }
 
     private UnavailableException stopped(int storedParts, KeplerException cause) {

@@ -5,9 +5,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.nio.file.attribute.FileTime;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -234,6 +237,23 @@ public abstract class JoinContract {
         assertThat(Arrays.mismatch(bucket.get("a"), content)).isNegative();
         assertThat(progress).allMatch(done -> done >= part).endsWith((long) content.length);
         assertThat(bucket.partUploads().list("")).extracting(PartUploadInfo::id).containsExactly(foreign.id());
+    }
+
+    @Test
+    void aLocalFileThatChangesDuringItsPutIsNotStored(@TempDir Path directory) throws IOException {
+        Path file = Files.write(directory.resolve("a"), large);
+        Files.setLastModifiedTime(file, FileTime.fromMillis(0));
+        PutOptions overwriting = PLAIN.withProgress((done, total) -> {
+            try {
+                Files.write(file, new byte[] {1}, StandardOpenOption.WRITE);
+            } catch (IOException failure) {
+                throw new UncheckedIOException(failure);
+            }
+        });
+
+        assertThatThrownBy(() -> bucket.put("a", file, overwriting)).hasMessageContaining("changed while it was sent");
+
+        assertThat(bucket.find("a")).isEmpty();
     }
 
     @Test

@@ -10,6 +10,7 @@ import io.keplerfs.PutOptions;
 import io.keplerfs.folder.FileResult.Action;
 import io.keplerfs.folder.LocalEntry.Opaque;
 import io.keplerfs.folder.LocalEntry.Regular;
+import io.keplerfs.work.SourceFile;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
@@ -17,7 +18,6 @@ import java.nio.file.FileSystemException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.BasicFileAttributes;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.function.Consumer;
 import java.util.function.LongConsumer;
@@ -159,7 +159,7 @@ final class FolderUpload {
 
     /** Reads one byte too many if the file has grown beyond the limit. */
     private static byte[] readSmall(Regular file) throws IOException {
-        try (InputStream content = Files.newInputStream(file.path())) {
+        try (InputStream content = new SourceFile(file.path(), file.attributes()).open()) {
             return content.readNBytes(IN_MEMORY_BYTES + 1);
         }
     }
@@ -176,13 +176,7 @@ final class FolderUpload {
     /** Ends the put of a file that would be stored as a mix of two contents, or with the hash of another. */
     private static void requireUnchanged(Regular file) {
         try {
-            BasicFileAttributes before = file.attributes();
-            BasicFileAttributes now = attributesOf(file);
-            if (now.size() != before.size()
-                    || !now.lastModifiedTime().equals(before.lastModifiedTime())
-                    || !Objects.equals(now.fileKey(), before.fileKey())) {
-                throw new FileSystemException(file.path().toString(), null, "the file changed while it was sent");
-            }
+            new SourceFile(file.path(), file.attributes()).requireUnchanged();
         } catch (IOException failure) {
             throw new UncheckedIOException(failure);
         }

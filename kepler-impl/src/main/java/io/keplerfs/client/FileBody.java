@@ -1,24 +1,24 @@
 package io.keplerfs.client;
 
 import io.keplerfs.ProgressListener;
+import io.keplerfs.work.SourceFile;
 import java.io.EOFException;
 import java.io.IOException;
 import java.io.InputStream;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import okio.BufferedSink;
 
 /** Sends the content of a put from a local file, and sends it again if another gateway needs it. */
 final class FileBody extends UploadBody {
-    private final Path file;
+    private final SourceFile file;
     private final long length;
     private final ProgressListener progress;
     private long reportedBytes;
 
     /** @throws IOException if there is no such file */
     FileBody(Path file, ProgressListener progress) throws IOException {
-        this.file = file;
-        this.length = Files.size(file);
+        this.file = SourceFile.of(file);
+        this.length = this.file.before().size();
         this.progress = progress;
     }
 
@@ -27,7 +27,7 @@ final class FileBody extends UploadBody {
         return length;
     }
 
-    /** Bytes that were added to the file since its length was read are not sent. */
+    /** The last bytes complete the put, so they are sent only if the file has not changed. */
     @Override
     public void writeTo(BufferedSink sink) throws IOException {
         byte[] slice = new byte[SLICE_BYTES];
@@ -35,8 +35,8 @@ final class FileBody extends UploadBody {
             for (long done = 0; done < length; ) {
                 int count = read(content, slice);
                 if (count < 0) {
-                    throw sourceFailed(new EOFException(
-                            file + " had " + length + " bytes when its upload began, and has only " + done + " now"));
+                    throw sourceFailed(new EOFException(file.path() + " had " + length
+                            + " bytes when its upload began, and has only " + done + " now"));
                 }
                 count = (int) Math.min(count, length - done);
                 done += count;
@@ -44,14 +44,25 @@ final class FileBody extends UploadBody {
                     reportedBytes = done;
                     progress.onProgress(done, length); // if it throws, the body stays incomplete
                 }
+                if (done == length) {
+                    requireUnchanged();
+                }
                 sink.write(slice, 0, count);
             }
         }
     }
 
+    private void requireUnchanged() throws IOException {
+        try {
+            file.requireUnchanged();
+        } catch (IOException changed) {
+            throw sourceFailed(changed);
+        }
+    }
+
     private InputStream open() throws IOException {
         try {
-            return Files.newInputStream(file);
+            return file.open();
         } catch (IOException failure) {
             throw sourceFailed(failure);
         }
