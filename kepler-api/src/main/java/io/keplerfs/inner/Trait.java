@@ -11,6 +11,8 @@ public sealed interface Trait {
             return new Claim(tag.substring(0, tag.lastIndexOf('-')), tag.endsWith(Claim.CLAIMED));
         } else if (tag.startsWith(State.PREFIX)) {
             return new State(tag.substring(State.PREFIX.length()));
+        } else if (tag.startsWith(SameNotes.PREFIX)) {
+            return new SameNotes(tag.substring(SameNotes.PREFIX.length()));
         }
         return tag.equals(InMove.TAG) ? new InMove() : new Tag(tag);
     }
@@ -39,6 +41,16 @@ public sealed interface Trait {
         @Override
         public String tag() {
             return TAG;
+        }
+    }
+
+    /** The notes and the hold have this digest. In the removal of a version, that is about this version, and not the current one. */
+    record SameNotes(String digest) implements Trait {
+        private static final String PREFIX = "notes-";
+
+        @Override
+        public String tag() {
+            return PREFIX + digest;
         }
     }
 

@@ -269,7 +269,7 @@ public final class FileRules {
 
     private static Verdict remove(State state, FileChange.Removal removal) throws KeplerException {
         History history = state.history;
-        removal.condition().check(state.key, state.value, history.newest());
+        removal.condition().checkRemoval(state.key, state.value, history, removal.name());
         Optional<HistoryPage> lost = history.findPage(removal.name());
         Optional<StoredVersion> found = history.find(removal.name());
         if (lost.isPresent() && state.bucket.holds() && !removal.overridesHold()) {

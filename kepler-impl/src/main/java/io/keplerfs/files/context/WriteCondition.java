@@ -3,11 +3,14 @@ package io.keplerfs.files.context;
 import com.google.common.hash.Hashing;
 import io.keplerfs.DeleteOptions;
 import io.keplerfs.FileInfo;
+import io.keplerfs.Hold;
 import io.keplerfs.KeplerException;
 import io.keplerfs.NotFoundException;
+import io.keplerfs.Notes;
 import io.keplerfs.PutOptions;
 import io.keplerfs.base.wire.WireWriter;
 import io.keplerfs.cluster.register.value.RegisterValue;
+import io.keplerfs.files.format.History;
 import io.keplerfs.files.format.Manifest;
 import io.keplerfs.files.format.StoredVersion;
 import io.keplerfs.inner.MoveClaim;
@@ -44,13 +47,21 @@ public record WriteCondition(
      * an id back under another upload.
      */
     public static Trait stateOf(Manifest manifest) {
-        WireWriter state = new WireWriter()
-                .version(manifest.upload())
-                .text(manifest.notes().tag());
-        new TreeMap<>(manifest.notes().pairs())
-                .forEach((name, value) -> state.text(name).text(value));
-        return new Trait.State(
-                Hashing.sha256().hashBytes(state.toBytes()).toString().substring(0, 32));
+        return new Trait.State(digest(new WireWriter().version(manifest.upload()), manifest.notes()));
+    }
+
+    /** What a version has for as long as it keeps these notes, with their hold. */
+    public static Trait sameNotes(Notes notes) {
+        Hold hold = notes.hold();
+        WireWriter start =
+                new WireWriter().bool(hold.legal()).int64(hold.until().getEpochSecond());
+        return new Trait.SameNotes(digest(start, notes));
+    }
+
+    private static String digest(WireWriter start, Notes notes) {
+        start.text(notes.tag());
+        new TreeMap<>(notes.pairs()).forEach((name, value) -> start.text(name).text(value));
+        return Hashing.sha256().hashBytes(start.toBytes()).toString().substring(0, 32);
     }
 
     public static WriteCondition of(PutOptions options) {
@@ -156,6 +167,25 @@ public record WriteCondition(
         }
     }
 
+    /** As {@link #check}, for the removal of a version. Only {@link Trait.SameNotes} is about that version, and not about the newest. */
+    public void checkRemoval(RegisterKey key, RegisterValue current, History history, VersionId name)
+            throws KeplerException {
+        if (!(required.orElse(null) instanceof Trait.SameNotes judged)
+                || history.newest()
+                        .filter(newest -> newest.info(key).hasTag(judged.tag()))
+                        .isPresent()) {
+            check(key, current, history.newest());
+            return;
+        }
+        new WriteCondition(ifMatch, onlyIfAbsent, token, onlyIfPresent, Optional.empty(), excluded)
+                .check(key, current, history.newest());
+        if (history.find(name)
+                .filter(version -> !has(version.info(key), judged))
+                .isPresent()) {
+            throw ManifestCommitter.refusal(key, "version " + name + " has other notes by now", current);
+        }
+    }
+
     private Optional<String> violatedBy(FileInfo file, Manifest manifest) {
         if (onlyIfAbsent) {
             return Optional.of("it exists, with etag " + file.etag());
@@ -171,6 +201,8 @@ public record WriteCondition(
     private static boolean has(FileInfo file, Trait trait) {
         if (file.hasTag(trait.tag())) {
             return true;
+        } else if (trait instanceof Trait.SameNotes) {
+            return trait.equals(sameNotes(file.notes()));
         } else if (trait instanceof Trait.Claim claim) {
             return claim.etag().equals(file.etag())
                     && claim.isClaimed()

@@ -23,6 +23,7 @@ import io.keplerfs.base.expiry.Lifecycle;
 import io.keplerfs.base.expiry.LifecycleRule;
 import io.keplerfs.base.expiry.LifecycleTime;
 import io.keplerfs.base.expiry.TimedVersions;
+import io.keplerfs.files.context.WriteCondition;
 import io.keplerfs.values.VersionId;
 import java.util.ArrayList;
 import java.util.List;
@@ -36,8 +37,8 @@ import org.slf4j.LoggerFactory;
 /**
  * Applies the lifecycle rules of one bucket once. It blocks its thread, and holds two pages of a listing.
  *
- * <p>Every removal is conditional on the newest version that the walk has seen of its key. So a walk that is late, or that runs
- * beside another one, removes nothing that a client has written or restored meanwhile.
+ * <p>Every removal is conditional on the newest version that the walk has seen of its key, and on the notes that it has judged. So a
+ * walk that is late, or that runs beside another one, removes nothing that a client has written, restored or tagged anew meanwhile.
  */
 final class LifecycleWalk {
     private static final Logger log = LoggerFactory.getLogger(LifecycleWalk.class);
@@ -178,8 +179,13 @@ final class LifecycleWalk {
         Deletion deletion = version.newest() && !version.marker()
                 ? Deletion.of(file.key())
                 : Deletion.ofVersion(file.key(), file.version());
+        DeleteOptions ifNoNewer =
+                DeleteOptions.defaults().withIfMatch(expired.newest().etag());
         return deletion.withOptions(
-                DeleteOptions.defaults().withIfMatch(expired.newest().etag()));
+                version.marker()
+                        ? ifNoNewer
+                        : ifNoNewer.withIfTag(
+                                WriteCondition.sameNotes(file.notes()).tag()));
     }
 
     /** Empty if a client has removed newer versions to bring an older one back. */

@@ -17,6 +17,7 @@ import io.keplerfs.PutOptions;
 import io.keplerfs.base.expiry.LifecycleTime;
 import io.keplerfs.gateway.s3.S3Cluster;
 import io.keplerfs.gateway.s3.protocol.Tags;
+import io.keplerfs.text.S3Notes;
 import io.keplerfs.values.VersionId;
 import java.io.IOException;
 import java.lang.reflect.InvocationHandler;
@@ -26,6 +27,7 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.Callable;
 import java.util.concurrent.FutureTask;
 import java.util.stream.Collectors;
@@ -129,6 +131,30 @@ class LifecycleWalkTest {
         walk(bucket, 5);
 
         assertThat(versions(bucket)).containsExactly("a/empty 0", "a/large 3", "b 2", "t 4");
+    }
+
+    @Test
+    void aVersionThatLosesItsTagDuringTheWalkStays() throws Exception {
+        String tagged = "<Filter><Tag><Key>k</Key><Value>v</Value></Tag></Filter>";
+        for (boolean isCurrent : List.of(true, false)) {
+            Bucket bucket = isCurrent
+                    ? withRules(ANN.newBucket(), tagged + CURRENT)
+                    : withRules(ANN.newVersionedBucket(), tagged + NONCURRENT);
+            ANN.put(bucket.name() + "/a").header(Tags.HEADER, "k=v").send().isOk();
+            ANN.put(bucket.name() + "/b").header(Tags.HEADER, "k=v").send().isOk();
+            FileInfo judged = bucket.find("a").orElseThrow();
+            bucket.annotate("b", Optional.empty(), notes -> notes.with("long", "x".repeat(1500)));
+            if (!isCurrent) {
+                put(bucket, "b", "a");
+            }
+
+            walk(
+                    bucket,
+                    5,
+                    () -> bucket.annotate("a", Optional.of(judged.version()), notes -> notes.without(S3Notes.TAGS)));
+
+            assertThat(versions(bucket)).isEqualTo(isCurrent ? List.of("a 0") : List.of("a 1", "a 0", "b 0"));
+        }
     }
 
     @Test
