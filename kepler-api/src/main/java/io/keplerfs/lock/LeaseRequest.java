@@ -12,6 +12,7 @@ import java.time.Duration;
 import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.TimeUnit;
 
 /**
  * Acquires a lease for one caller. It reads the lock file until the lease is free or its holder has been silent for its ttl.
@@ -74,7 +75,15 @@ final class LeaseRequest {
             return mine;
         }
         requireFree(current, record);
-        return take(current, record.token() + 1);
+        return take(current, (record.token() == 0 ? tokenBefore(current) : record.token()) + 1);
+    }
+
+    /**
+     * A restore or a new bucket loses the tokens of a lock, which other systems may remember. So those of a new lock file begin at its
+     * time in microseconds. No lock changes its holder that often, and a double still holds the number exactly.
+     */
+    private static long tokenBefore(FileInfo created) {
+        return TimeUnit.MILLISECONDS.toMicros(created.modifiedAt().toEpochMilli());
     }
 
     private Lease take(FileInfo current, long token) throws KeplerException {

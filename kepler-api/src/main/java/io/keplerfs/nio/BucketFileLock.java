@@ -1,6 +1,5 @@
 package io.keplerfs.nio;
 
-import io.keplerfs.ForbiddenException;
 import io.keplerfs.nio.protocol.FileLocks;
 import io.keplerfs.work.Interrupts;
 import java.io.IOException;
@@ -48,7 +47,7 @@ final class BucketFileLock extends FileLock {
         boolean isHeld = false;
         try {
             file.requireOpen();
-            if (lock(waits)) {
+            if (region.lock(waits, file::isOpen)) {
                 file.hold(region);
                 isHeld = true;
             }
@@ -57,19 +56,6 @@ final class BucketFileLock extends FileLock {
             if (!isHeld) {
                 giveUp();
             }
-        }
-    }
-
-    /** A reader that may not write the lock file still gets its lock. It needs no protection, because it reads one version. */
-    private boolean lock(boolean waits) throws IOException {
-        try {
-            return region.lock(waits, file::isOpen);
-        } catch (ForbiddenException refused) {
-            if (file.request().writes()) {
-                throw refused;
-            }
-            region.lockLocally();
-            return true;
         }
     }
 

@@ -179,7 +179,7 @@ class VariablesTest {
                             "--",
                             "/bin/sh",
                             "-c",
-                            "exit $((40 + " + variable + "))");
+                            "exit $((40 + (" + variable + " > 0)))");
 
             assertThat(result.exitCode()).as(result.err()).isEqualTo(41);
         }

@@ -9,6 +9,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.keplerfs.Bucket;
 import io.keplerfs.FileInfo;
+import io.keplerfs.ForbiddenException;
 import io.keplerfs.nio.protocol.Environment;
 import io.keplerfs.text.ReservedKeys;
 import java.io.IOException;
@@ -63,6 +64,23 @@ class LocksTest {
         }
         assertThat(versioned.versions().list("")).hasSize(1);
         assertThat(versioned.versions().list(ReservedKeys.DIRECTORY)).isEmpty();
+    }
+
+    @Test
+    void aLockThatCannotExcludeOtherInstancesIsRefused() throws IOException {
+        FILES.bucket.put("a", new byte[1]);
+        Intercepted readOnly = (name, arguments, real) -> {
+            if (name.equals("put")) {
+                throw new ForbiddenException("this key may only read");
+            }
+            return real.run();
+        };
+
+        try (FileChannel reader = FileChannel.open(
+                KeplerFileSystems.of(readOnly.wrap(FILES.bucket)).getPath("a"), READ)) {
+            assertThatThrownBy(() -> reader.lock(0, 1, true)).isInstanceOf(ForbiddenException.class);
+            assertThatThrownBy(() -> reader.tryLock(0, 1, true)).isInstanceOf(ForbiddenException.class);
+        }
     }
 
     @Test

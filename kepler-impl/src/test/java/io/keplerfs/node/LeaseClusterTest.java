@@ -2,6 +2,7 @@ package io.keplerfs.node;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
 
 import io.keplerfs.Bucket;
 import io.keplerfs.InMemoryNetwork;
@@ -50,6 +51,19 @@ class LeaseClusterTest {
     }
 
     @Test
+    void tokensKeepRisingInABucketThatWasCreatedAnew() throws Exception {
+        Lease old = Lease.acquire(here, "lock", ONCE);
+        old.release();
+        long releasedMillis = here.find("lock").orElseThrow().modifiedAt().toEpochMilli();
+        here.delete("lock");
+        node.cluster().deleteBucket("locks");
+        await().until(() -> System.currentTimeMillis() > releasedMillis);
+        node.cluster().createBucket("locks");
+
+        assertThat(Lease.acquire(there, "lock", ONCE).token()).isGreaterThan(old.token());
+    }
+
+    @Test
     void embeddedAndRemoteHoldersFollowEachOtherWithRisingTokens() throws Exception {
         Lease first = Lease.acquire(here, "lock", ONCE);
         assertThatThrownBy(() -> Lease.acquire(there, "lock", ONCE)).isInstanceOf(PreconditionFailedException.class);
@@ -57,12 +71,12 @@ class LeaseClusterTest {
         assertThat(first.release()).isTrue();
 
         Lease second = Lease.acquire(there, "lock", ONCE);
-        assertThat(second.token()).isEqualTo(2);
+        assertThat(second.token()).isEqualTo(first.token() + 1);
         second.renew();
         second.release();
         here.delete("lock");
 
-        for (long token = 3; token < 5; token++) {
+        for (long token = first.token() + 2; token < first.token() + 4; token++) {
             try (Lease next = Lease.acquire(there, "lock", ONCE)) {
                 assertThat(next.token()).isEqualTo(token);
             }
@@ -84,6 +98,8 @@ class LeaseClusterTest {
             }));
         }
 
-        assertThat(rivals.stream().map(CompletableFuture::join)).containsExactlyInAnyOrder(1L, 2L, 3L, 4L, 5L, 6L);
+        List<Long> tokens =
+                rivals.stream().map(CompletableFuture::join).sorted().toList();
+        assertThat(tokens).map(token -> token - tokens.get(0)).containsExactly(0L, 1L, 2L, 3L, 4L, 5L);
     }
 }

@@ -67,7 +67,6 @@ public final class FileLocks {
         private final long position;
         private final long size;
         private volatile @Nullable HeldLease holding;
-        private volatile boolean isLocal;
         private volatile boolean released;
 
         private Region(LockedFile file, long position, long size) {
@@ -107,15 +106,10 @@ public final class FileLocks {
             throw new AsynchronousCloseException();
         }
 
-        /** Counts the region as locked, although it keeps only the threads of this file system out. */
-        public void lockLocally() {
-            isLocal = true;
-        }
-
         /** False once the lock is released or lost. */
         public boolean isValid() {
             HeldLease lease = holding;
-            return !released && (isLocal || (lease != null && lease.isValid()));
+            return !released && lease != null && lease.isValid();
         }
 
         /** Does nothing the second time. */

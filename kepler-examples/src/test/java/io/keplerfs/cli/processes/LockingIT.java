@@ -17,6 +17,8 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import org.assertj.core.api.Assertions;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -85,30 +87,33 @@ class LockingIT {
     @Test
     void theLateWriteOfAStoppedHolderIsRefusedAndNeverSeen() throws Exception {
         Process first = example(daemons.a(), "first");
-        awaitLine("first", "holds token 1");
+        awaitLine("first", "holds token ");
+        Matcher held = Pattern.compile("holds token (\\d+)").matcher(Files.readString(log("first")));
+        assertThat(held.find()).isTrue();
+        long token = Long.parseLong(held.group(1)) + 1;
         signal(first, "-STOP");
         Process second = example(daemons.b(), "second");
-        awaitLine("second", "holds token 2");
+        awaitLine("second", "holds token " + token);
         pressEnter(second);
         awaitLine("second", "wrote version");
 
         pressEnter(first);
         signal(first, "-CONT");
 
-        awaitLine("first", "came too late: precondition failed, token 2 is stored");
+        awaitLine("first", "came too late: precondition failed, token " + token + " is stored");
         assertThat(second.waitFor(Daemons.PATIENCE.toMinutes(), TimeUnit.MINUTES))
                 .isTrue();
         try (KeplerCluster cluster = daemons.c().connect()) {
             Bucket bucket = cluster.bucket("locking");
             try (InputStream in = bucket.open("result")) {
                 assertThat(new String(in.readAllBytes(), StandardCharsets.UTF_8))
-                        .isEqualTo("second with token 2");
+                        .isEqualTo("second with token " + token);
             }
             Assertions.assertThatThrownBy(() -> bucket.put(
-                            "result", new byte[0], PutOptions.defaults().withFencingToken(1)))
+                            "result", new byte[0], PutOptions.defaults().withFencingToken(token - 1)))
                     .isInstanceOfSatisfying(
                             PreconditionFailedException.class,
-                            refused -> assertThat(refused.storedToken()).hasValue(2));
+                            refused -> assertThat(refused.storedToken()).hasValue(token));
         }
     }
 
@@ -131,7 +136,7 @@ class LockingIT {
                 "-c",
                 "echo token=$KEPLER_FENCING_TOKEN; exit 9");
         assertThat(done.exitCode()).isEqualTo(9);
-        assertThat(done.output()).contains("token=1");
+        assertThat(done.output()).containsPattern("token=\\d{16}");
 
         processes.add(Daemon.launch(
                 List.of("lock", "jobs/lock", "--name", "long one", "--", "sh", "-c", "echo begun; read line"),
