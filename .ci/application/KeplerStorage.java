@@ -14,7 +14,6 @@ record KeplerStorage(Bucket bucket) implements Storage {
                 .dataDirectory(Path.of("kepler" + (firstPort + instance)))
                 .gossipPort(firstPort + instance)
                 .transferPort(0)
-                .httpPort(KeplerOptions.NO_HTTP)
                 .seeds("127.0.0.1:" + firstPort, "127.0.0.1:" + (firstPort + 1), "127.0.0.1:" + (firstPort + 2))
                 .expectedNodes(3)
                 .build());

@@ -25,7 +25,6 @@ public final class IdleMember {
                 .bindHost("127.0.0.1")
                 .gossipPort(Integer.parseInt(port))
                 .transferPort(0)
-                .httpPort(KeplerOptions.NO_HTTP)
                 .seeds(seeds.split(","))
                 .expectedNodes(3)
                 .clusterSecret(secret)

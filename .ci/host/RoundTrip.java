@@ -16,7 +16,7 @@ public final class RoundTrip {
         byte[] content = new byte[9 << 20];
         new Random(1).nextBytes(content);
         KeplerOptions options =
-                KeplerOptions.local("node-a", Path.of(arguments[0])).build();
+                KeplerOptions.local("node-a", Path.of(arguments[0])).httpPort(0).build();
         try (KeplerNode node = KeplerNode.start(options);
                 KeplerCluster remote =
                         KeplerCluster.connect(node.httpUri().orElseThrow().toString())) {

@@ -41,6 +41,7 @@ public final class SecureCluster {
 
     private static KeplerOptions.Builder options(String label, Path directory) {
         return KeplerOptions.local(label, directory.resolve(label))
+                .httpPort(0)
                 .clusterSecret(SECRET)
                 .httpTls(directory.resolve("tls.crt"), directory.resolve("tls.key"))
                 .encryptionKeyFile(directory.resolve("kepler.keys"));

@@ -46,8 +46,7 @@ public interface KeplerNode extends AutoCloseable {
     }
 
     /**
-     * Starts a node with {@link KeplerOptions#local}: on free ports that only this machine reaches, without a secret,
-     * as a cluster of its own. For a first look and for tests.
+     * Starts a node with {@link KeplerOptions#local}: without a port or a secret, as a cluster of its own.
      *
      * @param label the name of the node in logs, 1 to 63 letters, digits, {@code .}, {@code _} or {@code -}
      * @param directory where the node keeps its files. Created if missing
@@ -62,7 +61,7 @@ public interface KeplerNode extends AutoCloseable {
     /** The configured name. */
     String label();
 
-    /** The address for other nodes and clients, with the ports that the node listens on. */
+    /** The address for other nodes and clients, with the ports that the node listens on. A port that is not open is 0. */
     NodeAddress address();
 
     /** The base address of the HTTP gateway, for {@link KeplerCluster#connect}. Empty if the node runs none. */

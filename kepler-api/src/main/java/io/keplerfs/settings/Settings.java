@@ -175,6 +175,9 @@ public final class Settings {
             .means("Gossip port that other nodes use, if it is mapped. 0 is the port that the node listens on");
     public static final Setting<Integer> ADVERTISE_TRANSFER_PORT = declare("advertise-transfer-port", PORT, 0)
             .means("Transfer port that other nodes use, if it is mapped. 0 is the port that the node listens on");
+    /** The ports through which other nodes reach this one. */
+    public static final List<Setting<Integer>> NODE_PORTS =
+            List.of(GOSSIP_PORT, TRANSFER_PORT, ADVERTISE_GOSSIP_PORT, ADVERTISE_TRANSFER_PORT);
 
     public static final Setting<S3Options> S3 = group("s3", S3Options.DEFAULT);
     public static final Setting<Integer> S3_PORT = declare("s3.port", PORT_OF_S3, S3Options.DEFAULT.port())

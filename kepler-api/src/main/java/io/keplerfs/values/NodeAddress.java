@@ -5,8 +5,8 @@ package io.keplerfs.values;
  *
  * @param host host name or IP address. The name is resolved at each connect, so it can move to another address
  * @param httpPort port of the HTTP gateway, 0 if the node runs none
- * @param gossipPort port of the gossip, UDP and TCP
- * @param transferPort port for all other messages between nodes, TCP
+ * @param gossipPort port of the gossip, UDP and TCP. 0 if the node expects no other nodes
+ * @param transferPort port for all other messages between nodes, TCP. 0 if the node expects no other nodes
  */
 public record NodeAddress(String host, int httpPort, int gossipPort, int transferPort) {
     public NodeAddress {

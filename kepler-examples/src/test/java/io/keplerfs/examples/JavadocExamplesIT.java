@@ -78,7 +78,9 @@ class JavadocExamplesIT {
 
     @BeforeEach
     void start() throws IOException {
-        node = KeplerNode.startLocal("node-a", directory.resolve("node-a"));
+        node = KeplerNode.start(KeplerOptions.local("node-a", directory.resolve("node-a"))
+                .httpPort(0)
+                .build());
     }
 
     @AfterEach

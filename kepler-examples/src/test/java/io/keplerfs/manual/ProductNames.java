@@ -75,6 +75,7 @@ final class ProductNames implements AutoCloseable {
     private static KeplerOptions.Builder options(String label, Path folder) {
         Path certificate = folder.resolve("cert.pem");
         return KeplerOptions.local(label, folder.resolve(label))
+                .httpPort(0)
                 .fsync(false)
                 .clusterSecret(SECRET)
                 .nodeTls(certificate, folder.resolve("key.pem"), certificate)

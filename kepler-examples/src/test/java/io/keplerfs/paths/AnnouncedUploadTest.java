@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.keplerfs.KeplerNode;
+import io.keplerfs.KeplerOptions;
 import io.keplerfs.nio.KeplerFileSystems;
 import java.io.IOException;
 import java.nio.file.FileSystem;
@@ -32,7 +33,9 @@ import org.junit.jupiter.api.io.TempDir;
 class AnnouncedUploadTest {
     @Test
     void theFileGetsItsContentAndItsOtherAttributes(@TempDir Path local) throws IOException {
-        try (KeplerNode node = KeplerNode.startLocal("a", local.resolve("node"));
+        try (KeplerNode node = KeplerNode.start(KeplerOptions.local("a", local.resolve("node"))
+                        .httpPort(0)
+                        .build());
                 FileSystem files = KeplerFileSystems.of(node.cluster().createBucket("shared"));
                 SftpServer server = new SftpServer(files.getPath("/"), local);
                 SshClient ssh = SshClient.setUpDefaultClient()) {

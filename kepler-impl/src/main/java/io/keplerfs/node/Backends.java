@@ -53,7 +53,7 @@ final class Backends {
     private final CloseStack closeStack;
     private final Optional<SeedHistory> seedProvider;
 
-    /** The built-in membership, which asks the seed provider. A restore drill has none. */
+    /** The built-in membership, which asks the seed provider. A restore drill and a node without ports have none. */
     private Optional<SwimMembership> swim = Optional.empty();
 
     /** @param backups copies the metadata of the store inside the wrappers */
@@ -132,13 +132,17 @@ final class Backends {
                     closeStack.add(drill.get().newTransport()),
                     closeStack.add(drill.get().newMembership()));
         }
+        Optional<InMemoryNetwork> alone = networkOfSingleNode(store);
         Transport inner = options.transport()
                 .<Transport>map(Supplier::get)
+                .or(() -> alone.map(InMemoryNetwork::newTransport))
                 .orElseGet(() -> new TcpTransport(System::nanoTime, random, certificates));
         Transport transport = wrap(Transport.class, inner, options.transportWrappers(), Transport::close);
         PlugInGaps.ofOptions(options, transport).forEach(log::warn);
-        Membership membership =
-                options.membership().<Membership>map(Supplier::get).orElseGet(this::openSwim);
+        Membership membership = options.membership()
+                .<Membership>map(Supplier::get)
+                .or(() -> alone.map(InMemoryNetwork::newMembership))
+                .orElseGet(this::openSwim);
         return new Links(
                 transport, wrap(Membership.class, membership, options.membershipWrappers(), Membership::close));
     }
@@ -198,6 +202,18 @@ final class Backends {
         log.warn(
                 "this node is a restore drill. It calls no other node, and no other cluster gets what is written here");
         return Optional.of(new NodeProvider().inMemoryNetwork());
+    }
+
+    /**
+     * Without a secret, every program of the machine could join through the ports for other nodes, and read all files. So a node
+     * that neither expects nor knows other nodes opens none. Empty for other nodes.
+     */
+    private Optional<InMemoryNetwork> networkOfSingleNode(Store store) {
+        boolean needsPorts = options.expectsOtherNodes()
+                || store.read(tables -> tables.peers().stream()
+                                .anyMatch(peer -> !peer.id().equals(store.nodeId())))
+                        .join();
+        return needsPorts ? Optional.empty() : Optional.of(new NodeProvider().inMemoryNetwork());
     }
 
     /** Whatever is outermost gets closed with the node, also if the next wrapper fails. */

@@ -65,22 +65,15 @@ public final class Gateways {
         this.server = new WebServer(web, monitor.traffic());
     }
 
-    /** Whether a port is on and can run. The HTTP gateway is on by default, so a node starts without it if Netty is missing. */
+    /** Whether a port is on. Throws if it cannot run. */
     static boolean areWanted(KeplerOptions options) {
-        if (options.httpPort() == KeplerOptions.NO_HTTP && !options.s3().isOn()) {
-            return false;
-        } else if (OptionalLibrary.NETTY.isUsable()) {
-            return true;
-        } else if (options.s3().isOn()) {
-            throw new IllegalStateException("the S3 endpoint cannot start, because Netty is missing or too old. "
-                    + OptionalLibrary.NETTY.advice());
+        boolean isOn =
+                options.httpPort() != KeplerOptions.NO_HTTP || options.s3().isOn();
+        if (isOn && !OptionalLibrary.NETTY.isUsable()) {
+            throw new IllegalStateException((options.s3().isOn() ? "the S3 endpoint" : "the HTTP gateway")
+                    + " cannot start, because Netty is missing or too old. " + OptionalLibrary.NETTY.advice());
         }
-        log.warn(
-                "node {} starts without the HTTP gateway, because Netty is missing or too old. {}."
-                        + " If you want no gateway, set httpPort(KeplerOptions.NO_HTTP)",
-                options.label(),
-                OptionalLibrary.NETTY.advice());
-        return false;
+        return isOn;
     }
 
     WebServer server() {

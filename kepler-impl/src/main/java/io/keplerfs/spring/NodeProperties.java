@@ -98,7 +98,8 @@ final class NodeProperties {
         try {
             read(setting, properties)
                     .map(value -> (T) value)
-                    .or(setting::springDefault)
+                    // A port that is set counts as asked for, and the builder has the same default.
+                    .or(() -> Settings.NODE_PORTS.contains(setting) ? Optional.empty() : setting.springDefault())
                     .ifPresent(value -> node.set(setting, value));
         } catch (IllegalArgumentException refused) {
             throw properties.invalid(setting.name(), PropertyNames.translate(refused));

@@ -40,8 +40,8 @@ class WriteFigures {
         assertThat(megabytes * 1_000_000)
                 .as("the file, beside a heap that -Xmx limits")
                 .isGreaterThan(2 * heapBytes);
-        try (KeplerNode node =
-                        KeplerNode.start(KeplerOptions.local("a", directory).build());
+        try (KeplerNode node = KeplerNode.start(
+                        KeplerOptions.local("a", directory).httpPort(0).build());
                 KeplerCluster remote =
                         KeplerCluster.connect(node.httpUri().orElseThrow().toString())) {
             Bucket bucket = (way.equals("remote") ? remote : node.cluster()).createBucket("exports");

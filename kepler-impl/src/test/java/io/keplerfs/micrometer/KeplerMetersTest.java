@@ -145,7 +145,7 @@ class KeplerMetersTest {
     void aNodeWithoutGatewayHasMetricsAlsoAfterItIsClosed(@TempDir Path directory) throws Exception {
         try (KeplerNode node = KeplerNode.start(KeplerOptions.local("a", directory)
                 .fsync(false)
-                .httpPort(KeplerOptions.NO_HTTP)
+                .gossipPort(0)
                 .build())) {
             assertThat(node.awaitReady(Duration.ofSeconds(30))).isTrue();
             new KeplerMeters(node).bindTo(registry);

@@ -60,6 +60,7 @@ class MonitoredMetricsTest {
 
     private KeplerNode start(String label, TlsFiles tls, List<String> seeds, List<Target> targets) throws IOException {
         return KeplerNode.start(KeplerOptions.local(label, directory.resolve(label))
+                .httpPort(0)
                 .fsync(false)
                 .seeds(seeds)
                 .targets(targets)

@@ -304,6 +304,7 @@ class ClosingTest {
     void aFailedStartLeavesNothingOpen(@TempDir Path directory) throws Exception {
         try (ServerSocket taken = new ServerSocket(0, 1, InetAddress.getByName("127.0.0.1"))) {
             KeplerOptions options = KeplerOptions.local("closing-half", directory)
+                    .httpPort(0)
                     .transferPort(taken.getLocalPort())
                     .build();
             assertThatThrownBy(() -> KeplerNode.start(options))
@@ -312,8 +313,10 @@ class ClosingTest {
         }
         awaitNoThreadOf("closing-half");
 
-        try (KeplerNode second =
-                KeplerNode.start(KeplerOptions.local("closing-half", directory).build())) {
+        try (KeplerNode second = KeplerNode.start(KeplerOptions.local("closing-half", directory)
+                .httpPort(0)
+                .gossipPort(0)
+                .build())) {
             assertThat(second.awaitReady(BOUND)).isTrue();
         }
         awaitNoThreadOf("closing-half");

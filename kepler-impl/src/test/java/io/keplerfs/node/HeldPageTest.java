@@ -9,6 +9,7 @@ import io.keplerfs.Bucket;
 import io.keplerfs.ChangePage;
 import io.keplerfs.KeplerCluster;
 import io.keplerfs.KeplerNode;
+import io.keplerfs.KeplerOptions;
 import io.keplerfs.cluster.register.FeedWakeups;
 import io.keplerfs.inner.InnerBucket;
 import io.keplerfs.work.FeedQuery;
@@ -36,7 +37,7 @@ class HeldPageTest {
 
     @BeforeEach
     void hold(@TempDir Path directory) throws IOException {
-        node = KeplerNode.startLocal("a", directory);
+        node = KeplerNode.start(KeplerOptions.local("a", directory).httpPort(0).build());
         remote = KeplerCluster.connect(node.httpUri().orElseThrow().toString());
         Bucket bucket = remote.createBucket("quiet");
         String cursor = bucket.changePage(Optional.empty()).cursor();

@@ -46,6 +46,7 @@ class HttpsTest {
         openssl = new OpenSsl(directory);
         Path current = link(openssl.issue("IP:127.0.0.1"));
         node = KeplerNode.start(KeplerOptions.local("a", directory.resolve("data"))
+                .httpPort(0)
                 .fsync(false)
                 .httpTls(current.resolve("tls.crt"), current.resolve("tls.key"))
                 .build());

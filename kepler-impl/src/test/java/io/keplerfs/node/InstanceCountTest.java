@@ -43,7 +43,7 @@ class InstanceCountTest {
 
     private KeplerNode start(String label, UnaryOperator<KeplerOptions.Builder> change) throws Exception {
         KeplerOptions.Builder options =
-                KeplerOptions.local(label, root.resolve(label)).httpPort(KeplerOptions.NO_HTTP);
+                KeplerOptions.local(label, root.resolve(label)).gossipPort(0).httpPort(KeplerOptions.NO_HTTP);
         nodes.stream()
                 .findFirst()
                 .ifPresent(first -> options.seeds("127.0.0.1:" + first.address().gossipPort()));

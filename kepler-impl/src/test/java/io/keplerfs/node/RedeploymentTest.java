@@ -146,6 +146,8 @@ class RedeploymentTest {
 
         public static void runNode(Path directory) throws Exception {
             try (KeplerNode node = KeplerNode.start(KeplerOptions.local("a", directory.resolve("plain"))
+                    .httpPort(0)
+                    .gossipPort(0)
                     .fsync(false)
                     .build())) {
                 node.cluster().createBucket("files").put("embedded", CONTENT);
@@ -156,6 +158,7 @@ class RedeploymentTest {
             Path certificate = directory.resolve("tls.crt");
             KeplerOptions options = KeplerOptions.local("a", directory.resolve("data"))
                     .fsync(false)
+                    .httpPort(0)
                     .httpTls(certificate, directory.resolve("tls.key"))
                     .s3(s3 -> s3.withPort(0))
                     .build();

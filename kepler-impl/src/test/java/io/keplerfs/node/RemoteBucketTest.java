@@ -3,6 +3,7 @@ package io.keplerfs.node;
 import io.keplerfs.BucketContract;
 import io.keplerfs.KeplerCluster;
 import io.keplerfs.KeplerNode;
+import io.keplerfs.KeplerOptions;
 import java.io.IOException;
 import java.nio.file.Path;
 import org.junit.jupiter.api.AfterAll;
@@ -20,7 +21,7 @@ class RemoteBucketTest extends BucketContract {
 
     @BeforeAll
     void start(@TempDir Path directory) throws IOException {
-        node = KeplerNode.startLocal("a", directory);
+        node = KeplerNode.start(KeplerOptions.local("a", directory).httpPort(0).build());
         remote = KeplerCluster.connect(node.httpUri().orElseThrow().toString());
     }
 

@@ -49,6 +49,7 @@ class SeedProviderTest {
 
     private static KeplerOptions.Builder options(String label) {
         return KeplerOptions.local(label, Path.of("unused"))
+                .gossipPort(0)
                 .store(InMemoryNetwork.create()::newStore)
                 .httpPort(KeplerOptions.NO_HTTP);
     }

@@ -34,8 +34,10 @@ class TypedRequestsTest {
 
     @Test
     void aStarMatchesAnyVersionAndAnEtagNeedsNoQuotes(@TempDir Path directory) throws Exception {
-        try (KeplerNode node = KeplerNode.start(
-                KeplerOptions.local("a", directory).buckets(List.of("docs")).build())) {
+        try (KeplerNode node = KeplerNode.start(KeplerOptions.local("a", directory)
+                .httpPort(0)
+                .buckets(List.of("docs"))
+                .build())) {
             assertThat(node.awaitReady(Duration.ofSeconds(60))).isTrue();
             assertThat(put(node, "a", "*")).isEqualTo(412);
             String etag = node.cluster().bucket("docs").put("a", new byte[] {1}).etag();

@@ -38,7 +38,7 @@ class WrappedNodeTest {
     Path root;
 
     private KeplerOptions.Builder options(String label) {
-        return KeplerOptions.local(label, root.resolve(label)).httpPort(KeplerOptions.NO_HTTP);
+        return KeplerOptions.local(label, root.resolve(label)).gossipPort(0).httpPort(KeplerOptions.NO_HTTP);
     }
 
     @ParameterizedTest

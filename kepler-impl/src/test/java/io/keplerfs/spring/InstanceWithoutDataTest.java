@@ -17,6 +17,7 @@ class InstanceWithoutDataTest {
     @Test
     void itNeedsNoLabelOrDirectoryAndStopsWithoutADrain(@TempDir Path directory) throws Exception {
         try (KeplerNode owner = KeplerNode.start(KeplerOptions.local("owner", directory.resolve("owner"))
+                .gossipPort(0)
                 .httpPort(KeplerOptions.NO_HTTP)
                 .build())) {
             Applications.plain()

@@ -118,6 +118,12 @@ class NodePropertiesTest {
     }
 
     @Test
+    void onlyAPortThatAPropertyNamesCountsAsAskedFor() {
+        assertThat(options().expectsOtherNodes()).isFalse();
+        assertThat(options("kepler.gossip-port=4000").expectsOtherNodes()).isTrue();
+    }
+
+    @Test
     void aValueThatJavaCouldNotDecodeIsRefusedByName() {
         for (String name : List.of("kepler.zone", "kepler.seeds", "kepler.cluster-secret")) {
             assertThatThrownBy(() -> options(name + "=M\ufffdller-k5v2q7c4m3x6a2bdq7c4"))

@@ -26,7 +26,6 @@ public final class Main {
                 .gossipPort(Integer.parseInt(arguments[1]))
                 .seeds(List.of(arguments).subList(2, arguments.length))
                 .transferPort(0) // any free one, which the others learn by gossip
-                .httpPort(KeplerOptions.NO_HTTP)
                 .build();
         try (KeplerNode node = KeplerNode.start(options)) {
             // Closing tells the other instances that this one leaves. The hook does it on Ctrl-C and SIGTERM.

@@ -37,7 +37,6 @@ public final class Main {
         KeplerOptions.Builder options = KeplerOptions.builder()
                 .label(label)
                 .dataDirectory(Path.of("data", label))
-                .httpPort(KeplerOptions.NO_HTTP)
                 .expectedNodes(3)
                 .wrapStore(store -> new MeteredStore(store, meters))
                 .chunkStorage(JdbcChunkStorage.open(database, label))

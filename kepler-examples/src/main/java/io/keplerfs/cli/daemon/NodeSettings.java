@@ -80,6 +80,8 @@ record NodeSettings(KeplerOptions options, Duration stopDelay, List<Effective> e
         private final Map<Setting<?>, Object> values = new HashMap<>();
 
         private Reading(ConfigFile config, Map<String, String> environment, Map<String, String> flags) {
+            // Whoever starts a server has asked for its ports, unlike a program that embeds a node.
+            Stream.of(Settings.HTTP_PORT, Settings.GOSSIP_PORT).forEach(port -> options.set(port, port.get(Map.of())));
             for (NodeVariable variable : NodeVariable.all()) {
                 if (variable.isSetIn(flags) && variable.isSecret()) {
                     problems.add(variable.flag() + " is refused, because other users can see flags. Set "

@@ -74,6 +74,7 @@ public final class PrepareCommand implements Callable<Integer> {
     private void start(List<KeplerNode> nodes, Path directory, String secret) throws IOException, InterruptedException {
         for (String label : LABELS) {
             KeplerOptions.Builder options = KeplerOptions.local(label, directory.resolve(label))
+                    .httpPort(0)
                     .clusterSecret(secret)
                     .expectedNodes(LABELS.size());
             if (!nodes.isEmpty()) {

@@ -60,6 +60,8 @@ final class DemoCluster implements AutoCloseable {
         return environment
                 .starter()
                 .start(KeplerOptions.local(label, directory.resolve(label))
+                        .httpPort(0)
+                        .gossipPort(0)
                         .zone(zone)
                         .seeds(seeds)
                         .build());

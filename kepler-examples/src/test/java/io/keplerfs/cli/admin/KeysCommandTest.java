@@ -36,6 +36,7 @@ class KeysCommandTest {
     @BeforeEach
     void start() throws Exception {
         node = KeplerNode.start(KeplerOptions.local("node-a", directory)
+                .httpPort(0)
                 .clusterSecret("the old secret of the cluster")
                 .build());
     }

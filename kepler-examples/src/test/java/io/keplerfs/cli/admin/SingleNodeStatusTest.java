@@ -21,7 +21,8 @@ class SingleNodeStatusTest {
 
     @Test
     void oneNodeDoesNotClaimThreeCopies() throws Exception {
-        try (KeplerNode node = KeplerNode.startLocal("node-a", directory)) {
+        try (KeplerNode node = KeplerNode.start(
+                KeplerOptions.local("node-a", directory).httpPort(0).build())) {
             assertThat(node.awaitReady(START)).isTrue();
 
             assertThat(new Terminal().calling(node).run("status").out())
@@ -32,7 +33,8 @@ class SingleNodeStatusTest {
 
     @Test
     void aPassOfCompressionFailsWhileThatIsOff() throws Exception {
-        try (KeplerNode node = KeplerNode.startLocal("node-a", directory)) {
+        try (KeplerNode node = KeplerNode.start(
+                KeplerOptions.local("node-a", directory).httpPort(0).build())) {
             assertThat(node.awaitReady(START)).isTrue();
 
             var refused = new Terminal().calling(node).run("compression", "start");
@@ -44,6 +46,7 @@ class SingleNodeStatusTest {
     @Test
     void theS3AddressHasThePortThatTheNodeChose() throws Exception {
         KeplerOptions options = KeplerOptions.local("node-a", directory)
+                .httpPort(0)
                 .s3(s3 -> s3.withPort(0))
                 .build();
         try (KeplerNode node = KeplerNode.start(options)) {

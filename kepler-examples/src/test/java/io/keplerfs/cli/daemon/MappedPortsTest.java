@@ -22,7 +22,7 @@ class MappedPortsTest {
     Path root;
 
     private KeplerOptions.Builder options(String label) {
-        return KeplerOptions.local(label, root.resolve(label)).httpPort(KeplerOptions.NO_HTTP);
+        return KeplerOptions.local(label, root.resolve(label)).gossipPort(0).httpPort(KeplerOptions.NO_HTTP);
     }
 
     @Test

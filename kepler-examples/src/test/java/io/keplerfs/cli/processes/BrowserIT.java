@@ -115,6 +115,7 @@ class BrowserIT {
 
     private KeplerNode startNode(List<String> origins) throws IOException {
         KeplerNode node = KeplerNode.start(KeplerOptions.local("node-a", home.resolve("data"))
+                .httpPort(0)
                 .httpAccess(access -> access.withOrigins(origins))
                 .build());
         node.cluster()

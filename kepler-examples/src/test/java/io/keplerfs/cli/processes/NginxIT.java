@@ -61,6 +61,7 @@ class NginxIT {
 
     private int startNode(List<String> secrets) throws IOException {
         KeplerNode node = KeplerNode.start(KeplerOptions.local("node-a", home.resolve("data"))
+                .httpPort(0)
                 .clusterSecrets(secrets)
                 .trustedProxies(List.of("127.0.0.1"))
                 .build());

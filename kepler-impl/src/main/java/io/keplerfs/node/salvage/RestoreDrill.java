@@ -58,9 +58,7 @@ public final class RestoreDrill {
                     "a drill needs a new directory, and cannot be made in " + directory + ": " + refused.getMessage(),
                     refused);
         }
-        return KeplerNode.start(KeplerOptions.local(LABEL, directory)
-                .httpPort(KeplerOptions.NO_HTTP)
-                .build());
+        return KeplerNode.start(KeplerOptions.local(LABEL, directory).build());
     }
 
     private static boolean markIfUnused(Store.Transaction tables) {

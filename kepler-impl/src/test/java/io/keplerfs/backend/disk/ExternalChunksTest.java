@@ -284,6 +284,7 @@ class ExternalChunksTest {
 
     private KeplerNode start(String label, MapStorage with, String... seeds) throws IOException {
         return KeplerNode.start(KeplerOptions.local(label, directory.resolve(label))
+                .gossipPort(0)
                 .httpPort(KeplerOptions.NO_HTTP)
                 .seeds(seeds)
                 .chunkStorage(with)

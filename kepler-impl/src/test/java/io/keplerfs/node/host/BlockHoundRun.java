@@ -49,6 +49,7 @@ final class BlockHoundRun {
         }
         findings.clear();
         KeplerOptions options = KeplerOptions.local("a", directory.resolve("data"))
+                .httpPort(0)
                 .fsync(false)
                 .clusterSecret(SECRET)
                 .encryptionKeyFile(keys)

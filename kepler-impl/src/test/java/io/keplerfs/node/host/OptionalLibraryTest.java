@@ -57,15 +57,15 @@ class OptionalLibraryTest {
     }
 
     @Test
-    void withoutNettyANodeStoresFilesAndNamesTheDependencyOfTheGateway() throws IOException {
-        try (KeplerNode node = start(0)) {
+    void withoutNettyANodeStoresFiles() throws IOException {
+        try (KeplerNode node = start(KeplerOptions.NO_HTTP)) {
             Bucket bucket = node.cluster().createBucket("reports");
             bucket.put("a", "hello".getBytes(UTF_8));
 
             assertThat(bucket.get("a")).asString(UTF_8).isEqualTo("hello");
             assertThat(node.httpUri()).isEmpty();
             assertThat(node.measures()).anyMatch(measure -> measure.name().equals("kepler_ready"));
-            assertThat(warnings()).singleElement().asString().contains("io.netty:netty-codec-http", "NO_HTTP");
+            assertThat(warnings()).isEmpty();
         }
     }
 
@@ -79,10 +79,8 @@ class OptionalLibraryTest {
     }
 
     @Test
-    void aNodeThatWantsNoGatewayDoesNotMissNetty() throws IOException {
-        start(KeplerOptions.NO_HTTP).close();
-
-        assertThat(warnings()).isEmpty();
+    void aNodeThatWantsTheGatewayDoesNotStartWithoutNetty() {
+        assertThatThrownBy(() -> start(0)).hasMessageContainingAll("HTTP gateway", "io.netty:netty-codec-http");
     }
 
     @Test

@@ -27,7 +27,8 @@ final class EmbeddedServers implements Servers {
     public void start(Path directory, StopSignal stop) throws IOException, InterruptedException {
         for (int i = 0; i < count; i++) {
             String label = "node-" + (char) ('a' + i);
-            KeplerOptions.Builder options = KeplerOptions.local(label, directory.resolve(label));
+            KeplerOptions.Builder options =
+                    KeplerOptions.local(label, directory.resolve(label)).gossipPort(0);
             if (i > 0) {
                 options.seeds("127.0.0.1:" + nodes.get(0).address().gossipPort());
             }
