@@ -50,7 +50,7 @@ ingress:
 # Objects for the Prometheus Operator.
 monitoring:
   enabled: false
-  # A Secret with the key from "kepler access new prometheus". It is not needed with the setting PUBLIC_METRICS.
+  # A Secret with the key from "kepler access new prometheus --offline". It is not needed with the setting PUBLIC_METRICS.
   accessKey: { name: "", key: key }
   labels: {} # The labels by which your Prometheus selects monitors and rules.
   tlsConfig: {} # With TLS: the serverName of the certificate, and the ca if it is private.

@@ -11,7 +11,7 @@ export const RIGHTS = [
 const DAY_MILLIS = 86_400_000;
 const LIFETIMES = [['1 day', 1], ['30 days', 30], ['1 year', 365]];
 
-export const KeyFields = ({ name, rights, expiresAt, disabled }) => html`
+export const KeyFields = ({ name, rights, offline, expiresAt, disabled }) => html`
   <${Field} label="Name" name="name" defaultValue=${name} maxlength="100" required/>
   ${RIGHTS.map(([right, label]) => html`
     <${Field} label=${label} name=${right} defaultValue=${rights?.[right].join(', ')} placeholder="No bucket"
@@ -25,6 +25,7 @@ export const KeyFields = ({ name, rights, expiresAt, disabled }) => html`
     </select>
   </label>
   <${Tick} name="operate" defaultChecked=${rights?.operate}>May operate the cluster, and give itself every permission<//>
+  <${Tick} name="offline" defaultChecked=${offline}>Keeps working at a node that is cut off, even if revoked meanwhile<//>
   ${name && html`<${Tick} name="disabled" defaultChecked=${disabled}>Disabled<//>`}`;
 
 function endOf(days, before) {
@@ -47,5 +48,9 @@ export function changesOf(values, before = {}) {
   };
   const present = { expiresAt: null, ...before, rights: before.rights && inOrder(before.rights) };
   const differs = ([field, value]) => JSON.stringify(value) !== JSON.stringify(present[field]);
-  return Object.fromEntries(Object.entries(wanted).filter(differs));
+  const changes = Object.fromEntries(Object.entries(wanted).filter(differs));
+  // The API replaces `rights` and `offline` together.
+  const offline = 'offline' in values;
+  const changesRights = 'rights' in changes || offline !== Boolean(before.offline);
+  return changesRights ? { ...changes, rights: wanted.rights, ...(offline && { offline }) } : changes;
 }

@@ -61,10 +61,11 @@ function KeyList() {
 
 const inWords = patterns => (patterns.includes('*') ? 'all buckets' : patterns.join(', '));
 
-function Rights({ rights }) {
+function Rights({ rights, offline }) {
   const lines = RIGHTS.filter(([right]) => rights[right].length > 0).map(([right]) => html`
     <span><span class="faint">${right}: </span>${inWords(rights[right])}</span>`);
   if (rights.operate) lines.push(html`<b>operate</b>`);
+  if (offline) lines.push(html`<span>offline</span>`);
   return html`<div class="rights">${lines.length > 0 ? lines : html`<span class="faint">none</span>`}</div>`;
 }
 
@@ -84,7 +85,7 @@ function Row({ accessKey: key, note }) {
         <${Name} of=${key.name}/>${key.id === session.state.id && html`<small> (yours)</small>`}
         <div class="code faint">${key.id}</div>
       </th>
-      <td><${Rights} rights=${key.rights}/></td>
+      <td><${Rights} rights=${key.rights} offline=${key.offline}/></td>
       <td class="num"><${Validity} ...${key}/></td>
       <td class="key-does">
         <button class="quiet" aria-label="Change ${name}" onClick=${() => changeKey(key, note)}>Change…</button>

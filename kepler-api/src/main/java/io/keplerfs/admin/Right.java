@@ -14,7 +14,17 @@ public enum Right {
     BUCKETS,
 
     /** Changes keys, secrets, members and repair, and writes backups. Its holder can give itself every other right. */
-    OPERATE;
+    OPERATE,
+
+    /**
+     * Keeps working at a node that has not reached a majority for over a minute. Such a node cannot learn that the key was revoked.
+     */
+    OFFLINE;
+
+    /** Whether this right is granted for buckets. The others hold for the whole cluster, and take only the pattern {@code *}. */
+    public boolean isForBuckets() {
+        return this != OPERATE && this != OFFLINE;
+    }
 
     /** The name in JSON and on the command line. */
     public String word() {

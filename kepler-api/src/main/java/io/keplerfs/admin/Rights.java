@@ -25,8 +25,8 @@ public record Rights(List<Grant> grants) {
      * One right in some buckets.
      *
      * @param right what the key may do
-     * @param pattern the name of a bucket, or the start of names and a star, such as {@code logs-*}. {@link Right#OPERATE} takes
-     *     only {@code *}
+     * @param pattern the name of a bucket, or the start of names and a star, such as {@code logs-*}. {@link Right#OPERATE} and
+     *     {@link Right#OFFLINE} take only {@code *}
      */
     public record Grant(Right right, String pattern) {
         private static final Pattern VALID =
@@ -37,10 +37,9 @@ public record Rights(List<Grant> grants) {
             if (!VALID.matcher(pattern).matches()) {
                 throw new IllegalArgumentException("'" + Excerpt.of(pattern)
                         + "' names no buckets. Write the name of a bucket, the start of names such as logs-*, or *");
-            } else if (right == Right.OPERATE && !pattern.equals(EVERY_BUCKET)) {
-                throw new IllegalArgumentException(
-                        "the right operate is for the whole cluster. Its pattern must be *, not '" + Excerpt.of(pattern)
-                                + "'");
+            } else if (!right.isForBuckets() && !pattern.equals(EVERY_BUCKET)) {
+                throw new IllegalArgumentException("the right " + right.word()
+                        + " is for the whole cluster. Its pattern must be *, not '" + Excerpt.of(pattern) + "'");
             }
         }
 

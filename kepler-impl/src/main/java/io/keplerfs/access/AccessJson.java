@@ -23,7 +23,6 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
 import java.util.function.Predicate;
-import java.util.stream.Stream;
 
 /**
  * Converts access keys to and from the JSON of docs/reference/http.md, for gateway and client. Readers throw IllegalArgumentException for a
@@ -47,6 +46,11 @@ public final class AccessJson {
                             json.field("key", AccessKeys.Created::key, KEY),
                             json.field("secret", AccessKeys.Created::secret, Codec.TEXT)))
             .listIn("accessKeys");
+
+    /** The right {@link Right#OFFLINE} stands beside the object of the others, in which older clients refuse an unknown field. */
+    public static final String OFFLINE = Right.OFFLINE.word();
+
+    private static final List<Right> IN_OBJECT = List.of(Right.READ, Right.WRITE, Right.BUCKETS, Right.OPERATE);
 
     private AccessJson() {}
 
@@ -78,6 +82,9 @@ public final class AccessJson {
         JsonObject json = new JsonObject();
         options.name().ifPresent(name -> json.addProperty("name", name));
         options.rights().ifPresent(rights -> json.add("rights", of(rights)));
+        options.rights()
+                .filter(rights -> rights.allows(Right.OFFLINE, Rights.EVERY_BUCKET))
+                .ifPresent(rights -> json.addProperty(OFFLINE, true));
         options.expiresAt()
                 .ifPresent(end -> json.addProperty("expiresAt", end.equals(AccessKeyOptions.NEVER) ? null : time(end)));
         options.disabled().ifPresent(disabled -> json.addProperty("disabled", disabled));
@@ -89,10 +96,15 @@ public final class AccessJson {
         Optional<Instant> end = JsonNull.INSTANCE.equals(json.get("expiresAt"))
                 ? Optional.of(AccessKeyOptions.NEVER)
                 : text(json, "expiresAt").map(AccessJson::time);
+        if (json.has(OFFLINE) && !json.has("rights")) {
+            throw new IllegalArgumentException("the field offline is a part of the rights. Send the field rights too");
+        }
+        boolean isOffline = truth(json, OFFLINE).orElse(false);
         return new AccessKeyOptions(
                 text(json, "name"),
                 field(json, "rights", JsonElement::isJsonObject, "an object such as {\"read\":[\"logs-*\"]}")
-                        .map(rights -> rights(rights.getAsJsonObject())),
+                        .map(rights -> rights(rights.getAsJsonObject()))
+                        .map(rights -> isOffline ? rights.with(Right.OFFLINE, Rights.EVERY_BUCKET) : rights),
                 end,
                 truth(json, "disabled"),
                 field(json, "user", JsonElement::isJsonObject, "an object such as {\"id\":\"alice\"}")
@@ -115,7 +127,7 @@ public final class AccessJson {
 
     public static JsonObject of(Rights rights) {
         JsonObject json = new JsonObject();
-        for (Right right : Right.values()) {
+        for (Right right : IN_OBJECT) {
             JsonArray patterns = new JsonArray();
             rights.patterns(right).forEach(patterns::add);
             json.add(right.word(), right == Right.OPERATE ? new JsonPrimitive(patterns.size() > 0) : patterns);
@@ -124,7 +136,7 @@ public final class AccessJson {
     }
 
     private static Rights rights(JsonObject json) {
-        allowOnly(json, Stream.of(Right.values()).map(Right::word).toArray(String[]::new));
+        allowOnly(json, IN_OBJECT.stream().map(Right::word).toArray(String[]::new));
         List<Rights.Grant> grants = new ArrayList<>();
         for (Right right : List.of(Right.READ, Right.WRITE, Right.BUCKETS)) {
             field(json, right.word(), AccessJson::isListOfTexts, "a list such as [\"logs-*\"]")

@@ -4,6 +4,8 @@ import static com.google.common.base.Preconditions.checkState;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.keplerfs.UnavailableException;
+import io.keplerfs.admin.Right;
+import io.keplerfs.admin.Rights;
 import io.keplerfs.base.async.Loop;
 import java.time.Duration;
 import java.util.Optional;
@@ -17,11 +19,14 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Keeps all access keys of the cluster in memory, so that a request costs no message to other nodes. While no majority answers,
- * the last known keys count. Thread-safe.
+ * the last known keys count for a minute. After that, only those with {@link Right#OFFLINE} do. Thread-safe.
  */
 public final class KeyCache {
-    /** Time within which every node refuses a revoked key. */
+    /** Time within which every node that reaches a majority refuses a revoked key. */
     private static final Duration MAX_AGE = Duration.ofSeconds(5);
+
+    /** Time within which every other node does. It bridges a short outage, such as a restart of two nodes. */
+    private static final Duration MAX_AGE_IN_OUTAGE = Duration.ofMinutes(1);
 
     /** Leaves two seconds for the read, so that no request waits for one. */
     private static final Duration PERIOD = Duration.ofSeconds(3);
@@ -42,6 +47,9 @@ public final class KeyCache {
     /** When the last read began, or when it failed. Written after {@link #keys}. */
     private volatile long checkedNanos;
 
+    /** When the last read began that a majority has answered. Written after {@link #keys}. */
+    private volatile long confirmedNanos;
+
     /** Completes after the next read. Null if nobody has asked for one. */
     @GuardedBy("this")
     private @Nullable CompletableFuture<Boolean> next;
@@ -55,6 +63,7 @@ public final class KeyCache {
         this.loop = loop;
         this.registers = registers;
         this.checkedNanos = loop.nanoTime() - MAX_AGE.toNanos();
+        this.confirmedNanos = loop.nanoTime() - MAX_AGE_IN_OUTAGE.toNanos();
     }
 
     /** Reads the keys now and every few seconds, as long as the loop runs. */
@@ -69,8 +78,15 @@ public final class KeyCache {
         return loop.nanoTime() - checkedNanos < MAX_AGE.toNanos();
     }
 
+    /** Empty also for a key that this node has not been able to confirm for too long. */
     public Optional<StoredKey> find(String id) {
-        return keys.find(id);
+        boolean isConfirmed = isConfirmed();
+        return keys.find(id)
+                .filter(stored -> isConfirmed || stored.key().rights().allows(Right.OFFLINE, Rights.EVERY_BUCKET));
+    }
+
+    private boolean isConfirmed() {
+        return loop.nanoTime() - confirmedNanos < MAX_AGE_IN_OUTAGE.toNanos();
     }
 
     /** The users of the keys in memory. After a {@link #refresh}, a user that was made a moment ago is among them. */
@@ -80,7 +96,7 @@ public final class KeyCache {
 
     /**
      * Runs the check of a request, which depends on one key. Before a refusal counts, the keys are read and the check runs again. So a
-     * new key or right works at once on every node. Fails with {@link UnavailableException} if the key is unknown and cannot be read.
+     * new key or right works at once on every node. Fails with {@link UnavailableException} if {@link #find} lacks the key, and it cannot be read.
      *
      * @param check may run on the loop, and must not block
      */
@@ -96,9 +112,9 @@ public final class KeyCache {
         }
         return refresh().thenCompose(answered -> {
             waiting.release();
-            return answered || find(id).isPresent()
+            return (answered && isConfirmed()) || find(id).isPresent()
                     ? CompletableFuture.completedFuture(check.get())
-                    : cannotCheck("too few nodes answer");
+                    : cannotCheck("too few nodes answer. After a minute of that, a key needs the right 'offline'");
         });
     }
 
@@ -147,9 +163,10 @@ public final class KeyCache {
         // A read that throws must end too, or no other one would follow.
         loop.when(CompletableFuture.completedFuture(registers).thenCompose(Supplier::get), (found, failure) -> {
             if (found == null) {
-                log.debug("the last known access keys stay valid: {}", String.valueOf(failure));
+                log.debug("the access keys cannot be read: {}", String.valueOf(failure));
             } else {
                 keys = found;
+                confirmedNanos = began;
             }
             checkedNanos = found == null ? loop.nanoTime() : began;
             loop.schedule(PAUSE, this::read);

@@ -21,19 +21,21 @@ import java.util.regex.Pattern;
  * requests can only be checked with the secret itself.
  *
  * <pre>
- * u8 format = 2 | text name | text secret | list of (text bucket pattern, u8 rights: 1 read, 2 write, 4 buckets, 8 operate)
+ * u8 format = 2 | text name | text secret | list of (text bucket pattern, u8 rights: 1 read, 2 write, 4 buckets, 8 operate,
+ * 16 offline)
  * | long created, ms since 1970 | long expires, ms since 1970, 0 for never | bool disabled
  * | text user id | text display name | text e-mail address, or empty
  * </pre>
  *
- * <p>Format 1 ends before the user. Such a key is its own user.
+ * <p>Format 1 ends before the user. Such a key is its own user. A reader ignores the bits that it does not know.
  */
 public record StoredKey(AccessKey key, String secret) {
     private static final int WITHOUT_USER = 1;
     private static final int WITH_USER = 2;
 
     /** The rights in the order of their bits. */
-    private static final List<Right> BITS = List.of(Right.READ, Right.WRITE, Right.BUCKETS, Right.OPERATE);
+    private static final List<Right> BITS =
+            List.of(Right.READ, Right.WRITE, Right.BUCKETS, Right.OPERATE, Right.OFFLINE);
 
     /** An underscore ends the id in a bearer token, and a colon in basic authentication. */
     private static final Pattern ID = Pattern.compile("[A-Za-z0-9][A-Za-z0-9.-]{2,63}");

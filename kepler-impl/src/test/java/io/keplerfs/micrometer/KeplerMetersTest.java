@@ -143,10 +143,8 @@ class KeplerMetersTest {
 
     @Test
     void aNodeWithoutGatewayHasMetricsAlsoAfterItIsClosed(@TempDir Path directory) throws Exception {
-        try (KeplerNode node = KeplerNode.start(KeplerOptions.local("a", directory)
-                .fsync(false)
-                .gossipPort(0)
-                .build())) {
+        try (KeplerNode node = KeplerNode.start(
+                KeplerOptions.local("a", directory).fsync(false).gossipPort(0).build())) {
             assertThat(node.awaitReady(Duration.ofSeconds(30))).isTrue();
             new KeplerMeters(node).bindTo(registry);
             assertThat(registry.scrape())

@@ -152,7 +152,7 @@ public final class AccessCommand extends ClusterCommand {
             String rights = Stream.of(Right.values())
                     .filter(right -> !key.rights().patterns(right).isEmpty())
                     .map(right -> right.word()
-                            + (right == Right.OPERATE
+                            + (!right.isForBuckets()
                                     ? ""
                                     : "=" + String.join(",", key.rights().patterns(right))))
                     .collect(Collectors.joining(" "));
@@ -171,7 +171,7 @@ public final class AccessCommand extends ClusterCommand {
         JsonObject rights = new JsonObject();
         for (Right right : Right.values()) {
             List<String> patterns = key.rights().patterns(right);
-            rights.add(right.word(), GSON.toJsonTree(right == Right.OPERATE ? !patterns.isEmpty() : patterns));
+            rights.add(right.word(), GSON.toJsonTree(right.isForBuckets() ? patterns : !patterns.isEmpty()));
         }
         JsonObject json = BucketsCommand.named("id", key.id());
         json.addProperty("name", key.name());

@@ -39,6 +39,13 @@ final class AccessKeyFlags {
     private @Nullable Boolean operate;
 
     @Option(
+            names = "--offline",
+            negatable = true,
+            description =
+                    "The key keeps working at a node that is cut off for over a minute, even if it was revoked meanwhile.")
+    private @Nullable Boolean offline;
+
+    @Option(
             names = "--expires",
             paramLabel = "WHEN",
             description = "A time from now such as 90d, a date such as 2030-01-31T12:00:00Z, or never.")
@@ -96,9 +103,17 @@ final class AccessKeyFlags {
 
     /** Empty if the command names no right. */
     private Optional<Rights> rights(Rights before) {
-        List<String> operated = operate == null ? List.of() : List.of(operate ? Rights.EVERY_BUCKET : "");
-        Map<Right, List<String>> named =
-                Map.of(Right.READ, read, Right.WRITE, write, Right.BUCKETS, buckets, Right.OPERATE, operated);
+        Map<Right, List<String>> named = Map.of(
+                Right.READ,
+                read,
+                Right.WRITE,
+                write,
+                Right.BUCKETS,
+                buckets,
+                Right.OPERATE,
+                patterns(operate),
+                Right.OFFLINE,
+                patterns(offline));
         List<Rights.Grant> grants = new ArrayList<>();
         named.forEach((right, values) -> (values.isEmpty() ? before.patterns(right) : values)
                 .stream()
@@ -106,6 +121,10 @@ final class AccessKeyFlags {
                         .map(BucketAndKey::bucketOnly)
                         .forEach(pattern -> grants.add(new Rights.Grant(right, pattern))));
         return named.values().stream().allMatch(List::isEmpty) ? Optional.empty() : Optional.of(new Rights(grants));
+    }
+
+    private static List<String> patterns(@Nullable Boolean flag) {
+        return flag == null ? List.of() : List.of(flag ? Rights.EVERY_BUCKET : "");
     }
 
     private static Instant end(String when) {

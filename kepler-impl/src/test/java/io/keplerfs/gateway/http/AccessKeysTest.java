@@ -87,6 +87,28 @@ class AccessKeysTest {
         }
     }
 
+    @Test
+    void theRightToWorkOfflineStandsBesideTheOthersInJson() throws Exception {
+        try (RealGateways cluster = RealGateways.withSecret(1);
+                KeplerCluster client = KeplerCluster.connect(cluster.url(0), ROOT)) {
+            AccessKeys keys = ClusterAdmin.of(client).accessKeys();
+            Rights rights = Rights.NONE.with(Right.READ, "box").with(Right.OFFLINE, "*");
+            String id = keys.create(AccessKeyOptions.named("till").withRights(rights))
+                    .key()
+                    .id();
+            String path = "/v1/access-keys/" + id;
+
+            assertThat(keys.get(id).rights()).isEqualTo(rights);
+            assertThat(cluster.get(0, path, ROOT).text()).contains("\"operate\":false},\"offline\":true");
+            assertThat(cluster.send("PATCH", cluster.url(0) + path, ROOT, "{\"offline\":false}")
+                            .status())
+                    .isEqualTo(400);
+            assertThat(keys.change(id, AccessKeyOptions.unchanged().withRights(Rights.NONE))
+                            .rights())
+                    .isEqualTo(Rights.NONE);
+        }
+    }
+
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
     void embeddedAndRemoteCallersManageKeysAlike(boolean remote) throws Exception {

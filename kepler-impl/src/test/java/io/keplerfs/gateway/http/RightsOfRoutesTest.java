@@ -93,7 +93,7 @@ class RightsOfRoutesTest {
             for (Right right : Right.values()) {
                 String inBox = right.word() + " box";
                 assertAllowed(cluster, cluster.key(right, "*").credentials(), 403, "a key", inBox, right.word() + " *");
-                if (right != Right.OPERATE) {
+                if (right.isForBuckets()) {
                     assertAllowed(cluster, cluster.key(right, "box").credentials(), 403, "a key", inBox);
                     assertAllowed(cluster, cluster.key(right, "bo*").credentials(), 403, "a key", inBox);
                     assertAllowed(cluster, cluster.key(right, "box2*").credentials(), 403, "a key");

@@ -79,7 +79,8 @@ final class AccessRoutes {
 
     /** Creates a key, or imports one if the body has its id and secret. */
     void create(Exchange exchange, RequestTarget target, JsonObject body) {
-        AccessJson.allowOnly(body, "name", "rights", "expiresAt", "disabled", "user", "id", "secret");
+        AccessJson.allowOnly(
+                body, "name", "rights", AccessJson.OFFLINE, "expiresAt", "disabled", "user", "id", "secret");
         AccessKeyOptions options = AccessJson.options(body);
         CompletableFuture<JsonObject> created = body.has("id") || body.has("secret")
                 ? keys(exchange)
@@ -110,7 +111,7 @@ final class AccessRoutes {
     }
 
     void change(Exchange exchange, RequestTarget target, JsonObject body) {
-        AccessJson.allowOnly(body, "name", "rights", "expiresAt", "disabled", "user");
+        AccessJson.allowOnly(body, "name", "rights", AccessJson.OFFLINE, "expiresAt", "disabled", "user");
         exchange.then(
                 keys(exchange).changeAsync(target.key(), AccessJson.options(body)),
                 key -> answerWhenInEffect(exchange, Reply.json(audited(exchange, key))));

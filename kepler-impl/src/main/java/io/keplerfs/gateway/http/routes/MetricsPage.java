@@ -51,11 +51,11 @@ final class MetricsPage {
                 })));
     }
 
-    /** A monitor has a key without rights. A key for some buckets must not learn the names of the others. */
+    /** A monitor has a key without rights, other than to work offline. A key for some buckets must not learn the names of the others. */
     private boolean maySee(Caller caller, Measure measure) {
         Rights rights = caller.rights();
         Matcher bucket = BUCKET.matcher(measure.labels());
-        return rights.equals(Rights.NONE)
+        return rights.grants().stream().allMatch(grant -> grant.right() == Right.OFFLINE)
                 || rights.allows(Right.OPERATE, Rights.EVERY_BUCKET)
                 || gateway.options.access().settings().publicMetrics()
                 || !bucket.find()
