@@ -81,8 +81,9 @@ public record FileEdits(
     /** The version may be a pending fast write, or be replaced by one. */
     private CompletableFuture<ChangeResult.Done> commit(
             RegisterKey key, VersionId write, HistoryEdit edit, Terms terms) {
-        return versions.pending()
-                .deliverFirst(key, terms.timeout())
+        Deadline deadline = Deadline.after(history.loop, terms.timeout());
+        return buckets.renewForCommit(key.bucket(), terms.timeout())
+                .thenCompose(renewed -> versions.pending().deliverFirst(key, deadline.left()))
                 .thenCompose(left -> history.commitInTurn(key, write, edit, terms.then(false, terms.route(), left)));
     }
 

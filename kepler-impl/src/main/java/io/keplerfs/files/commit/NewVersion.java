@@ -30,7 +30,7 @@ final class NewVersion implements HistoryEdit {
     final VersionId id;
     private final Manifest manifest;
     private final WriteCondition condition;
-    /** Until when an outdated record of the bucket counts, because no newer one could be read. */
+    /** Until when the record counts that this write has read itself. That of a closing bucket is never fresh in the cache. */
     private volatile long excusedUntilNanos;
 
     /** The time of the value that the first attempt was built on. */
@@ -108,8 +108,9 @@ final class NewVersion implements HistoryEdit {
         if (!replaces || buckets.isFresh(key.bucket()) || loop.nanoTime() - excusedUntilNanos < 0) {
             return Optional.empty();
         }
-        return Optional.of(() -> buckets.requireSpace(key.bucket(), BucketCatalog.CHECK_TIMEOUT)
-                .thenRun(() -> excusedUntilNanos = loop.nanoTime() + BucketCatalog.CACHE_TIME.toNanos()));
+        long expiresNanos = loop.nanoTime() + BucketCatalog.CACHE_TIME.toNanos();
+        return Optional.of(() -> buckets.requireForCommit(key.bucket(), BucketCatalog.CHECK_TIMEOUT)
+                .thenRun(() -> excusedUntilNanos = expiresNanos));
     }
 
     @Override

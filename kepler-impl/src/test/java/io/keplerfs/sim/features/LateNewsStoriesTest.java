@@ -10,12 +10,16 @@ import io.keplerfs.Durability;
 import io.keplerfs.FileVersion;
 import io.keplerfs.ListOptions;
 import io.keplerfs.PutOptions;
+import io.keplerfs.access.KeyCache;
+import io.keplerfs.admin.AccessKeyOptions;
+import io.keplerfs.admin.AccessKeys;
 import io.keplerfs.admin.MirrorOptions;
 import io.keplerfs.base.async.Futures;
 import io.keplerfs.base.async.Thresholds;
 import io.keplerfs.base.notes.FollowRule;
 import io.keplerfs.cluster.ring.Ring;
 import io.keplerfs.cluster.rpc.MessageKind;
+import io.keplerfs.files.EmbeddedCluster;
 import io.keplerfs.files.format.BucketRecord;
 import io.keplerfs.sim.plans.Losses;
 import io.keplerfs.sim.plans.Simulation;
@@ -31,7 +35,9 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
@@ -66,6 +72,60 @@ class LateNewsStoriesTest {
         assertThat(apart.await(apart.nodes.get(0).cluster().bucket(BROUGHT).listPageAsync(ListOptions.prefix("")))
                         .files())
                 .hasSameSizeAs(KEYS);
+    }
+
+    @Test
+    void aNodeThatCannotReadTheSettingsOfABucketReplacesNoFile() {
+        ClustersApart apart = new ClustersApart(1, List.of(6));
+        List<WholeNode> owners = ownersOfRecords(apart.nodes);
+        List<WholeNode> others =
+                apart.nodes.stream().filter(node -> !owners.contains(node)).toList();
+        WholeNode late = others.get(0);
+        KEYS.forEach(key -> apart.put(late, key, "first"));
+        for (WholeNode owner : owners) {
+            apart.world.network().cut(late.id(), owner.id());
+            apart.world.network().cut(owner.id(), late.id());
+        }
+        apart.await(owners.get(0).cluster().changeBucketAsync(World.BUCKET, old -> old.withVersioning(Versioning.ON)));
+
+        var puts = KEYS.stream()
+                .map(key -> ClustersApart.files(late).putAsync(key, new byte[1]))
+                .toList();
+        var reads = KEYS.stream().map(key -> apart.readAsync(late, key)).toList();
+        apart.until(() -> Stream.concat(puts.stream(), reads.stream()).allMatch(CompletableFuture::isDone));
+        apart.world.network().heal();
+        apart.pass(Duration.ofSeconds(30));
+
+        assertThat(reads)
+                .as("the node reaches the owners of some files")
+                .anyMatch(read -> !read.isCompletedExceptionally());
+        assertThat(KEYS).allSatisfy(key -> assertThat(apart.read(late, key)).isEqualTo("first"));
+        assertThat(puts).allMatch(CompletableFuture::isCompletedExceptionally);
+    }
+
+    @Test
+    void aNodeThatIsCutOffStopsTrustingARevokedKey() {
+        ClustersApart apart = new ClustersApart(1, List.of(3));
+        WholeNode late = apart.nodes.get(2);
+        AccessKeys keys = apart.nodes.get(0).cluster().admin().accessKeys();
+        String id = apart.await(keys.createAsync(AccessKeyOptions.named("former")))
+                .key()
+                .id();
+        KeyCache cache =
+                new KeyCache(late.life(), () -> ((EmbeddedCluster) late.cluster()).currentKeys(Duration.ofSeconds(2)));
+        cache.keepFresh();
+        apart.pass(Duration.ofMinutes(2));
+        assertThat(cache.find(id)).isPresent();
+        for (WholeNode other : apart.nodes.subList(0, 2)) {
+            apart.world.network().cut(late.id(), other.id());
+            apart.world.network().cut(other.id(), late.id());
+        }
+
+        var removal = keys.removeAsync(id);
+        apart.pass(Duration.ofMinutes(1));
+
+        assertThat(removal).isCompleted();
+        assertThat(cache.find(id)).isEmpty();
     }
 
     @Test

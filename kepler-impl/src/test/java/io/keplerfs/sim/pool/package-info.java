@@ -41,7 +41,6 @@
  *   <li>A call may fail in an outage (docs/guarantees.md#two-owners-down), or if it needs a replica that repair cannot use (L5)
  *   <li>A fast write may lose, and become a conflict (docs/guarantees.md#fast-writes)
  *   <li>A late duplicate may happen again (L1, L12, L30), and the second answer may differ (L2)
- *   <li>A node that has missed the start of versioning may keep no version (L7)
  * </ul>
  *
  * <p>It also checks that no keystream is used twice, and that no existing file loses the references to its chunks.

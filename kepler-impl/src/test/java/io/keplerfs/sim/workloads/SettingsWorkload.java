@@ -32,8 +32,8 @@ public final class SettingsWorkload implements Workload {
         this.world = run.world;
         settings = run.files.firstSettings();
         run.files.onReceipt = (write, receipt) -> checkPut(write);
-        run.pool.keepsVersions = (through, calledNanos) -> settings.versioning() == Versioning.ON
-                && isInForce(through, Simulation.clusterOf(through), calledNanos);
+        run.pool.keepsVersions = (through, calledNanos) ->
+                settings.versioning() == Versioning.ON && isInForce(Simulation.clusterOf(through), calledNanos);
     }
 
     @Override
@@ -65,17 +65,17 @@ public final class SettingsWorkload implements Workload {
                 });
     }
 
-    /** An owner that was paused or cut off may follow the old settings. A member without data may not. */
-    private boolean isInForce(WholeNode through, Optional<UUID> itsCluster, long calledNanos) {
+    private boolean isInForce(Optional<UUID> itsCluster, long calledNanos) {
         return changedNanos <= calledNanos
                 && itsCluster.equals(cluster)
                 && !run.invariants.hasEnded(cluster.orElseThrow())
-                && !run.losses.isBucketForgotten(World.BUCKET)
-                && (!through.ownsData || run.faults.isCalmSince(changeBeganNanos));
+                && !run.losses.isBucketForgotten(World.BUCKET);
     }
 
     private void checkPut(KeyHistory.Call write) {
-        boolean isInForce = isInForce(write.through, write.cluster, write.called);
+        // An owner that was paused or cut off makes fast writes under the settings that it knows.
+        boolean mayBeLate = write.isFast && write.through.ownsData && !run.faults.isCalmSince(changeBeganNanos);
+        boolean isInForce = isInForce(write.cluster, write.called) && !mayBeLate;
         write.isKept |= isInForce && !write.isFast && settings.versioning() == Versioning.ON;
         if (isInForce
                 && settings.encryptionKey().isPresent()
