@@ -227,7 +227,13 @@ public final class Provisioning implements AutoCloseable {
     private static void createKey(EmbeddedCluster cluster, String id, String secret)
             throws KeplerException, ExecutionException, InterruptedException {
         Optional<StoredKey> stored = find(cluster, id);
-        if (stored.isEmpty()) {
+        if (stored.isEmpty() && cluster.wasKeyRemoved(id, READ_TIMEOUT).get()) {
+            log.warn(
+                    "access key {} of the settings is not created, because it was removed. Remove INITIAL_KEY_ID (initialKey) "
+                            + "or give it another id. To have this id again, run 'kepler access import {}'",
+                    id,
+                    id);
+        } else if (stored.isEmpty()) {
             try {
                 ClusterAdmin.of(cluster)
                         .accessKeys()
@@ -241,7 +247,8 @@ public final class Provisioning implements AutoCloseable {
         if (stored.filter(key -> !key.secret().equals(secret)).isPresent()) {
             log.warn(
                     "access key {} keeps its secret, which is not that of INITIAL_KEY_SECRET (initialKey). "
-                            + "To replace it, run 'kepler access remove {}' and restart this node",
+                            + "To replace it, run 'kepler access remove {}' and 'kepler access import {}'",
+                    id,
                     id,
                     id);
         }

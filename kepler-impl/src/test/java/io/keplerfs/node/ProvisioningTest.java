@@ -14,7 +14,9 @@ import io.keplerfs.admin.AccessKeys;
 import io.keplerfs.admin.ClusterAdmin;
 import io.keplerfs.admin.Right;
 import io.keplerfs.admin.User;
+import io.keplerfs.base.notes.ReservedNotes;
 import io.keplerfs.files.EmbeddedCluster;
+import io.keplerfs.follow.feed.SystemBucket;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -94,6 +96,33 @@ class ProvisioningTest {
         assertThat(second.awaitReady(PATIENCE)).isTrue();
         assertThat(keys.list()).containsExactly(changed);
         assertThat(secrets(second)).containsExactly(SECRET);
+    }
+
+    @Test
+    void aRemovedKeyDoesNotReturn() throws Exception {
+        KeplerNode first = start(node(1).initialKey("app", SECRET));
+        assertThat(first.awaitReady(PATIENCE)).isTrue();
+        AccessKeys keys = ClusterAdmin.of(first.cluster()).accessKeys();
+        keys.remove("app");
+
+        KeplerNode second = start(node(2).seeds("127.0.0.1:4001").initialKey("app", SECRET));
+
+        assertThat(second.awaitReady(PATIENCE)).isTrue();
+        assertThat(keys.list()).isEmpty();
+        keys.importKey("app", "another-" + SECRET, AccessKeyOptions.unchanged());
+        assertThat(secrets(second)).containsExactly("another-" + SECRET);
+    }
+
+    @Test
+    void aKeyOfWhichOnlyTheMarkIsLeftDoesNotReturn() throws Exception {
+        KeplerNode first = start(node(1));
+        SystemBucket.create(((EmbeddedCluster) first.cluster()).forGateway())
+                .put(ReservedNotes.KEY_MARKS + "app", new byte[0]);
+
+        KeplerNode second = start(node(2).seeds("127.0.0.1:4001").initialKey("app", SECRET));
+
+        assertThat(second.awaitReady(PATIENCE)).isTrue();
+        assertThat(secrets(second)).isEmpty();
     }
 
     @Test
