@@ -13,6 +13,7 @@ import java.util.stream.Stream;
 
 /**
  * The key with which a remote client calls the HTTP gateway. It travels with every request, so use https between machines.
+ * Without https, a client sends the {@linkplain #root root key} only to its own machine, and other calls fail with {@link ForbiddenException}.
  *
  * @param bearerToken the key as {@code kfs_<id>_<secret>}, which is sent as {@code Authorization: Bearer}. Empty for none
  * @param caFile see {@link #trusting}

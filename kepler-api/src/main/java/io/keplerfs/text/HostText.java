@@ -1,5 +1,8 @@
 package io.keplerfs.text;
 
+import java.net.InetAddress;
+import java.net.NetworkInterface;
+import java.net.SocketException;
 import java.net.URI;
 import java.net.URISyntaxException;
 import java.util.List;
@@ -89,5 +92,12 @@ public final class HostText {
             throw new IllegalArgumentException(
                     "'" + word + "' is not the address of a gateway. An example is http://127.0.0.1:3000", malformed);
         }
+    }
+
+    /** Whether what is sent to this address stays on this machine. */
+    public static boolean isThisMachine(InetAddress address) throws SocketException {
+        return address.isLoopbackAddress()
+                || address.isAnyLocalAddress()
+                || NetworkInterface.getByInetAddress(address) != null;
     }
 }

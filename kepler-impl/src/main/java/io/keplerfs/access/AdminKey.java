@@ -2,10 +2,10 @@ package io.keplerfs.access;
 
 import io.keplerfs.Credentials;
 import io.keplerfs.text.FileKinds;
+import io.keplerfs.text.HostText;
 import io.keplerfs.values.Secrets;
 import java.io.IOException;
 import java.net.InetAddress;
-import java.net.NetworkInterface;
 import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -78,10 +78,6 @@ public final class AdminKey {
     }
 
     private static boolean isThisMachine(String host) throws IOException {
-        if (!LITERAL.matcher(host).matches()) {
-            return false;
-        }
-        InetAddress address = InetAddress.getByName(host);
-        return address.isLoopbackAddress() || NetworkInterface.getByInetAddress(address) != null;
+        return LITERAL.matcher(host).matches() && HostText.isThisMachine(InetAddress.getByName(host));
     }
 }

@@ -1,9 +1,14 @@
 package io.keplerfs.client;
 
+import io.keplerfs.Credentials;
 import io.keplerfs.access.AdminKey;
+import io.keplerfs.access.Caller;
 import io.keplerfs.base.net.Authorities;
 import io.keplerfs.json.GatewayFeatures;
+import io.keplerfs.text.HostText;
 import java.io.IOException;
+import java.net.InetAddress;
+import java.net.Proxy;
 import java.net.URI;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -11,6 +16,7 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.WeakHashMap;
@@ -24,6 +30,7 @@ import okhttp3.OkHttpClient;
 import okhttp3.Protocol;
 import okhttp3.Request;
 import okhttp3.Response;
+import okhttp3.Route;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -45,6 +52,9 @@ final class Connections implements AutoCloseable {
 
     /** OkHttp repeats a request after a 503 with {@code Retry-After: 0} even if its retries are off. It gets the header under this name. */
     static final String RETRY_AFTER = "Hidden-Retry-After";
+
+    private static final String ROOT_PREFIX =
+            Credentials.of(Caller.ROOT.id(), "").bearerToken();
 
     private final OkHttpClient client;
     private final GatewayClock clock;
@@ -180,6 +190,8 @@ final class Connections implements AutoCloseable {
     }
 
     private static Response connected(Interceptor.Chain chain) throws IOException {
+        requireProtected(
+                chain.request(), Objects.requireNonNull(chain.connection()).route());
         Attempt.of(chain.request()).markConnected();
         Response response = chain.proceed(chain.request());
         String pause = response.header("Retry-After");
@@ -189,5 +201,44 @@ final class Connections implements AutoCloseable {
                         .removeHeader("Retry-After")
                         .header(RETRY_AFTER, pause)
                         .build();
+    }
+
+    /** Tags a request that has a cluster secret in its body. */
+    record CarriesSecret() {}
+
+    /** Nothing of the request was sent. */
+    static final class UnprotectedException extends IOException {
+        private static final long serialVersionUID = 1;
+
+        private UnprotectedException(String secret, String address, String advice) {
+            super(secret + " is not sent to " + address + ", because it would leave this machine without TLS. "
+                    + advice);
+        }
+    }
+
+    /**
+     * Keeps the cluster secret and the root key from leaving this machine without TLS. Only the route of an open connection tells where a
+     * name has led, and whether a proxy is in between.
+     */
+    private static void requireProtected(Request request, Route route) throws IOException {
+        String authorization = request.header("Authorization");
+        boolean hasRootKey = authorization != null && authorization.startsWith("Bearer " + ROOT_PREFIX);
+        boolean hasSecret = request.tag(CarriesSecret.class) != null;
+        if (request.isHttps() || !(hasRootKey || hasSecret) || staysHere(route)) {
+            return;
+        }
+        String address = Attempt.of(request).gateway().toString();
+        throw hasSecret
+                ? new UnprotectedException(
+                        "the cluster secret", address, "Use https, or make the call on the machine of the node")
+                : new UnprotectedException(
+                        "the root key of the cluster secret",
+                        address,
+                        "Use https, or an access key in KEPLER_KEY, which 'kepler access new' makes on the machine of a node");
+    }
+
+    private static boolean staysHere(Route route) throws IOException {
+        InetAddress peer = route.socketAddress().getAddress();
+        return route.proxy().type() == Proxy.Type.DIRECT && peer != null && HostText.isThisMachine(peer);
     }
 }

@@ -108,6 +108,11 @@ final class FailoverCall<T> {
                 refused(attempt, response);
             } catch (KeplerException outcome) {
                 throw outcome;
+            } catch (Connections.UnprotectedException unsent) {
+                moveOnOrThrow(
+                        new ForbiddenException(request.what() + ": " + unsent.getMessage()),
+                        true,
+                        request.canSendAgain());
             } catch (IOException broken) {
                 broken(attempt, broken);
             }

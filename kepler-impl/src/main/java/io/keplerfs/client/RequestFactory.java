@@ -116,7 +116,10 @@ final class RequestFactory {
     GatewayRequest addSecret(String secret) {
         JsonObject json = new JsonObject();
         json.addProperty("secret", secret);
-        return write("add a cluster secret", call("POST", ApiUrls.secrets(), json));
+        return write(
+                "add a cluster secret",
+                call("POST", ApiUrls.secrets(), json)
+                        .tag(Connections.CarriesSecret.class, new Connections.CarriesSecret()));
     }
 
     /** Millions of rows take minutes. */

@@ -1,7 +1,9 @@
 package io.keplerfs.cli.bench.target;
 
 import io.keplerfs.Credentials;
+import io.keplerfs.text.HostText;
 import io.keplerfs.text.PathText;
+import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
@@ -31,6 +33,9 @@ final class RunningServers implements Servers {
         } else {
             Credentials credentials = Credentials.from(variables);
             caFile = credentials.caFile();
+            if (credentials.bearerToken().startsWith("kfs_root_")) {
+                line.list("url").forEach(url -> requireProtected(line, Endpoint.parse(url, credentials.caFile())));
+            }
             apiOfBucket = bucket -> new NativeApi(bucket, credentials);
         }
         endpoints = line.list("url").stream()
@@ -43,6 +48,18 @@ final class RunningServers implements Servers {
                 .map(pid -> livePid(line, pid))
                 .distinct()
                 .toList());
+    }
+
+    /** The benchmark has its own sockets, so it must keep the rule of the remote client itself. */
+    private static void requireProtected(Description line, Endpoint endpoint) {
+        try {
+            if (!endpoint.usesTls()
+                    && !HostText.isThisMachine(endpoint.resolve().getAddress())) {
+                throw line.invalid("the root key would leave this machine without TLS. Use https, or set KEPLER_KEY");
+            }
+        } catch (IOException unknown) {
+            throw line.invalid("cannot tell where " + endpoint.url() + " leads: " + unknown.getMessage());
+        }
     }
 
     /** Returns the variables that begin with the prefix, under the rest of their names. */
