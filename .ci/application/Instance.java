@@ -20,8 +20,22 @@ import java.util.concurrent.ThreadLocalRandom;
 final class Instance {
     private record Setup(int instance, int connections, Map<String, String> addresses) {}
 
-    /** Without files to get, a step puts new files. */
-    private record Step(String store, int sizeBytes, int threads, double seconds, long[] filesToGet) {}
+    private enum Action {
+        PUT,
+        GET,
+        CLOSE,
+        OPEN
+    }
+
+    /** A thread ends a step early once it has made {@code mostPuts} puts. */
+    private record Step(
+            String store,
+            Action action,
+            int sizeBytes,
+            int threads,
+            double seconds,
+            long mostPuts,
+            long[] filesToGet) {}
 
     private record Result(double seconds, long[] newFiles, long[] latencyNanos) {}
 
@@ -53,7 +67,13 @@ final class Instance {
         System.out.println("{}");
         for (String line; (line = input.readLine()) != null; ) {
             Step step = json.fromJson(line, Step.class);
-            System.out.println(json.toJson(run(step, stores.get(step.store()))));
+            Object answer = Map.of();
+            switch (step.action()) {
+                case PUT, GET -> answer = run(step, stores.get(step.store()));
+                case CLOSE -> stores.remove(step.store()).close();
+                case OPEN -> stores.put(step.store(), open(step.store(), setup));
+            }
+            System.out.println(json.toJson(answer));
         }
     }
 
@@ -82,7 +102,7 @@ final class Instance {
         }
         return new Result(
                 seconds,
-                step.filesToGet().length == 0
+                step.action() == Action.PUT
                         ? calls.stream().mapToLong(Call::file).toArray()
                         : new long[0],
                 calls.stream().mapToLong(Call::nanos).toArray());
@@ -92,17 +112,18 @@ final class Instance {
         ThreadLocalRandom random = ThreadLocalRandom.current();
         long[] files = step.filesToGet();
         List<Call> calls = new ArrayList<>();
+        boolean puts = step.action() == Action.PUT;
         long deadline = System.nanoTime() + (long) (step.seconds() * 1e9);
         do {
-            long file = files.length == 0 ? random.nextLong() : files[random.nextInt(files.length)];
+            long file = puts ? random.nextLong() : files[random.nextInt(files.length)];
             long begun = System.nanoTime();
-            if (files.length == 0) {
+            if (puts) {
                 caller.put(file);
             } else {
                 caller.get(file);
             }
             calls.add(new Call(file, System.nanoTime() - begun));
-        } while (System.nanoTime() - deadline < 0);
+        } while (System.nanoTime() - deadline < 0 && !(puts && calls.size() >= step.mostPuts()));
         return calls;
     }
 }

@@ -7,7 +7,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 
 /** One of three embedded nodes, with default options and no gateway. */
-record KeplerStorage(Bucket bucket) implements Storage {
+record KeplerStorage(KeplerNode node, Bucket bucket) implements Storage {
     static Storage start(int instance, int firstPort) throws IOException, InterruptedException {
         KeplerNode node = KeplerNode.start(KeplerOptions.lan()
                 .label("app-" + instance)
@@ -21,7 +21,7 @@ record KeplerStorage(Bucket bucket) implements Storage {
             throw new IOException(
                     "the three nodes have formed no cluster: " + node.health().reason());
         }
-        return new KeplerStorage(node.cluster().createBucket("bench"));
+        return new KeplerStorage(node, node.cluster().createBucket("bench"));
     }
 
     @Override
@@ -32,5 +32,10 @@ record KeplerStorage(Bucket bucket) implements Storage {
     @Override
     public InputStream open(String key) throws IOException {
         return bucket.open(key);
+    }
+
+    @Override
+    public void close() throws IOException {
+        node.close();
     }
 }

@@ -6,4 +6,7 @@ interface Storage {
     void put(String key, byte[] content) throws Exception;
 
     InputStream open(String key) throws Exception;
+
+    /** Stops a store that runs in this JVM. */
+    default void close() throws Exception {}
 }
