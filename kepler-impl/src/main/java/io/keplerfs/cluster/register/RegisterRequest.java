@@ -132,7 +132,8 @@ sealed interface RegisterRequest {
             int flags = in.u8();
             boolean isOnlyOnBase = (flags & ONLY_ON_BASE) != 0;
             boolean isDelta = (flags & WHOLE) == 0;
-            if (flags >> USE_SHIFT >= SpaceUse.values().length || base.isPresent() != (isOnlyOnBase || isDelta)) {
+            Optional<SpaceUse> use = SpaceUse.ofCode(flags >> USE_SHIFT);
+            if (use.isEmpty() || base.isPresent() != (isOnlyOnBase || isDelta)) {
                 throw new MalformedMessageException("an accept has the flags " + flags + " and the base " + base);
             }
             return new Accept(
@@ -143,7 +144,7 @@ sealed interface RegisterRequest {
                     plain.next,
                     base.filter(any -> isOnlyOnBase),
                     base.filter(any -> isDelta),
-                    SpaceUse.values()[flags >> USE_SHIFT]);
+                    use.get());
         }
 
         Accept onlyOn(Ballot accepted) {
@@ -178,9 +179,8 @@ sealed interface RegisterRequest {
                     .bytes(value)
                     .ballot(next);
             deltaOf.or(() -> base).ifPresent(out::ballot);
-            int flags = (base.isPresent() ? ONLY_ON_BASE : 0)
-                    | (deltaOf.isEmpty() ? WHOLE : 0)
-                    | (use.ordinal() << USE_SHIFT);
+            int flags =
+                    (base.isPresent() ? ONLY_ON_BASE : 0) | (deltaOf.isEmpty() ? WHOLE : 0) | (use.code() << USE_SHIFT);
             return deltaOf.isPresent() || use != SpaceUse.COPY ? out.u8(flags) : out;
         }
     }

@@ -89,7 +89,7 @@ class LogTailTest {
     void everyChoiceOfLostSectorsIsTornWhereverTheGroupBegins(boolean ofZeros, int padding) throws IOException {
         for (int at = 0; at < SECTOR; at++) {
             byte[] whole = write(at, ofZeros, padding);
-            for (int lost = 1; lost < 1 << (end + SECTOR - 1) / SECTOR; lost++) {
+            for (int lost = 1; lost < 1 << ((end + SECTOR - 1) / SECTOR); lost++) {
                 byte[] file = whole.clone();
                 for (int sector = 0; sector * SECTOR < end; sector++) {
                     if ((lost >> sector & 1) == 1) {
