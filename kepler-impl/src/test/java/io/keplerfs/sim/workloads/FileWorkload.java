@@ -303,6 +303,7 @@ public final class FileWorkload implements Workload {
         Call call = begin(node, file, Kind.PUT, contents.unique(world.random, WholeNode.CHUNK + 1));
         PutOptions options = options(call);
         call.isPatient = false;
+        call.isInParts = true;
         return written(call, new RandomPartUpload(run, call, options).run());
     }
 
@@ -396,10 +397,20 @@ public final class FileWorkload implements Workload {
         } else if (failure instanceof UnavailableException
                 || (failure instanceof InvalidRequestException && call.isFast)) {
             return Result.NOTHING;
-        } else if (!(failure instanceof IndeterminateException) && !isExplained(call.file, failure)) {
+        } else if (!(failure instanceof IndeterminateException)
+                && !isExplained(call.file, failure)
+                && !isUploadFromBeforeEncryption(call, failure)) {
             world.violation("an undocumented outcome: " + failure + " of " + call.file.key + " " + call);
         }
         return Result.MAYBE;
+    }
+
+    /** A bucket that has begun to encrypt refuses the plain uploads that are still open. */
+    private boolean isUploadFromBeforeEncryption(Call call, Throwable failure) {
+        return call.isInParts
+                && run.plan.has(Feature.SETTINGS)
+                && failure instanceof InvalidRequestException
+                && failure.getMessage().contains("takes only encrypted files");
     }
 
     private void acknowledged(Call call, FileInfo receipt) {

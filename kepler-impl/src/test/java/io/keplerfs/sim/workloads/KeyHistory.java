@@ -44,6 +44,7 @@ public final class KeyHistory {
 
         boolean isFast;
         boolean isCopy;
+        boolean isInParts;
         /** Whether no other write has its chunks. */
         boolean isUnique;
         /** Whether it waits for a majority longer than any pause lasts. */
