@@ -1,11 +1,9 @@
 package io.keplerfs.cli.admin;
 
 import io.keplerfs.KeplerCluster;
-import io.keplerfs.KeplerException;
 import io.keplerfs.admin.ClusterAdmin;
 import io.keplerfs.admin.ClusterUpgrade;
 import io.keplerfs.admin.UpgradeStatus;
-import io.keplerfs.admin.ViewStatus;
 import io.keplerfs.cli.commands.ClusterCommand;
 import io.keplerfs.cli.console.JsonShapes;
 import io.keplerfs.cli.console.ReleaseNames;
@@ -22,7 +20,6 @@ import picocli.CommandLine.Command;
             "",
             "You can downgrade to the older release until the level rises. It rises automatically when every node has run",
             "a newer release for a day.",
-            "Never downgrade while a node is joining or draining. 'kepler upgrade status' warns of that.",
             "",
             "  kepler upgrade status   show the level, and what it waits for",
             "  kepler upgrade hold     keep the level from rising automatically",
@@ -32,18 +29,12 @@ import picocli.CommandLine.Command;
 public final class UpgradeCommand extends ClusterCommand {
     @Command(name = "status", description = "Shows the level, and what it waits for.")
     int status() throws IOException {
-        return connected(cluster -> {
-            show(ClusterAdmin.of(cluster).upgrade().status());
-            warnOfMove(cluster);
-        });
+        return connected(cluster -> show(ClusterAdmin.of(cluster).upgrade().status()));
     }
 
     @Command(name = "hold", description = "Keeps the level from rising automatically.")
     int hold() throws IOException {
-        return connected(cluster -> {
-            show(order(cluster).hold());
-            warnOfMove(cluster);
-        });
+        return connected(cluster -> show(order(cluster).hold()));
     }
 
     @Command(name = "resume", description = "Lifts the hold.")
@@ -54,24 +45,6 @@ public final class UpgradeCommand extends ClusterCommand {
     @Command(name = "finish", description = "Raises the level now, which rules out a downgrade.")
     int finish() throws IOException {
         return connected(cluster -> show(order(cluster).finish()));
-    }
-
-    /** An older release would finish the move by its own rules, without the checks of this one. */
-    private void warnOfMove(KeplerCluster cluster) {
-        try {
-            ViewStatus view = ClusterAdmin.of(cluster).views().status();
-            if (view.epoch() > 0
-                    && (!view.settled()
-                            || view.members().stream().anyMatch(member -> member.state() != ViewStatus.State.ACTIVE))) {
-                output().note(
-                                "do not downgrade now: ownership is moving or a node is draining, and an older release could lose "
-                                        + "files. Wait until 'kepler status' says that any node may be stopped");
-            }
-        } catch (KeplerException unknown) {
-            output().note(
-                            "do not downgrade before 'kepler status' shows that no ownership is moving. This node cannot tell: "
-                                    + unknown.getMessage());
-        }
     }
 
     private ClusterUpgrade order(KeplerCluster cluster) {

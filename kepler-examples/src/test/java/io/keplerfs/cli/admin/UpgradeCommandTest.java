@@ -44,16 +44,6 @@ class UpgradeCommandTest {
     }
 
     @Test
-    void theStatusAndAHoldWarnOfADowngradeUntilTheDrainHasEnded() {
-        assertThat(terminal.run("upgrade", "status").err()).contains("do not downgrade now");
-        assertThat(terminal.run("upgrade", "hold").err()).contains("do not downgrade now");
-
-        assertThat(terminal.run("shrink", "--keep", "node-a").exitCode()).isZero();
-
-        assertThat(terminal.run("upgrade", "status").err()).isEmpty();
-    }
-
-    @Test
     void bothCommandsPrintTheSameJson() {
         upgrade.answer = CompletableFuture.completedFuture(FakeUpgrade.WAITING);
 

@@ -33,6 +33,7 @@ public final class FormerClusters {
     private final Loop loop;
     private final Store store;
     private final NodeId self;
+    private final Runnable afterHandover;
     /** The latest last. */
     private volatile List<FormerCluster> clusters = List.of();
 
@@ -53,7 +54,9 @@ public final class FormerClusters {
         }
     }
 
-    FormerClusters(Loop loop, Store store, NodeId self) {
+    /** @param afterHandover runs on the loop when this node has handed over all its files */
+    FormerClusters(Loop loop, Store store, NodeId self, Runnable afterHandover) {
+        this.afterHandover = afterHandover;
         this.loop = loop;
         this.store = store;
         this.self = self;
@@ -85,6 +88,7 @@ public final class FormerClusters {
             if (failure != null) {
                 log.debug("a restart will look again for files of a former cluster: {}", failure.toString());
             }
+            afterHandover.run();
         });
     }
 

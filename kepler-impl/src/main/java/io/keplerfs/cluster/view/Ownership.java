@@ -149,6 +149,11 @@ public record Ownership(View current, Optional<View> next, Set<NodeId> synced) {
                 .isPresent();
     }
 
+    /** Whether ownership moves, or a draining member has yet to hand over its data. */
+    boolean movesData() {
+        return next.isPresent() || current.members().stream().anyMatch(ViewMember::draining);
+    }
+
     /** Rises when a view is decided, and again when it is settled. */
     public long stage() {
         return 2 * current.epoch() + (next.isPresent() ? 1 : 0);

@@ -18,6 +18,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Predicate;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -81,6 +82,54 @@ class LevelStoriesTest {
 
         story.assertLevel(FormatLevel.NEWEST);
         assertThat(story.apart.read(story.node(2), "old")).isEqualTo("kept");
+    }
+
+    @Test
+    void theLastReleaseRefusesADiskUntilItsDrainHasEnded() {
+        Story story = new Story(OLD, 4);
+        story.restart(NEW, 0, 1, 2, 3);
+        WholeNode leaving = story.node(3);
+        List<WholeNode> staying = story.apart.nodes.subList(0, 3);
+        leaving.crash();
+
+        story.await(story.node(0).cluster().admin().views().drainAsync(leaving.id()));
+        story.apart.pass(Duration.ofMinutes(1));
+        story.node(0).crash();
+        story.node(0).start();
+        story.apart.pass(Duration.ofMinutes(1));
+        assertThat(staying).noneMatch(node -> node.opensWith(OLD));
+
+        leaving.start();
+        story.apart.awaitOne(staying);
+        story.apart.pass(Duration.ofSeconds(5));
+        assertThat(story.apart.nodes).allMatch(node -> node.opensWith(OLD));
+    }
+
+    @Test
+    void theLastReleaseRefusesADiskAtEveryMomentOfAMerge() {
+        ClustersApart apart = new ClustersApart(1, List.of(3, 2), Duration.ofDays(100), node -> OLD);
+        for (WholeNode node : apart.nodes) {
+            apart.put(node, node.name(), "kept");
+        }
+        for (WholeNode node : apart.nodes) {
+            node.crash();
+            node.release = NEW;
+            node.start();
+        }
+        apart.until(() -> apart.clusters.stream().allMatch(ClustersApart::isOne));
+        Predicate<WholeNode> isUnguarded = node -> node.opensWith(OLD)
+                && (node.isHandingOver()
+                        || Objects.requireNonNull(node.ownership()).next().isPresent());
+
+        apart.meet();
+        apart.loop.runUntil(
+                () -> apart.nodes.stream().anyMatch(isUnguarded) || ClustersApart.isOne(apart.nodes),
+                Duration.ofMinutes(10));
+
+        assertThat(apart.nodes).noneMatch(isUnguarded);
+        apart.awaitOne(apart.nodes);
+        apart.pass(Duration.ofSeconds(5));
+        assertThat(apart.nodes).allMatch(node -> node.opensWith(OLD));
     }
 
     @Test
