@@ -77,6 +77,11 @@ public class FakeViews implements ClusterViews {
     }
 
     @Override
+    public CompletableFuture<Void> mergeAsync(UUID cluster) {
+        return note("merge " + cluster);
+    }
+
+    @Override
     public CompletableFuture<Void> forceAsync(List<NodeId> survivors) {
         return note("force " + survivors);
     }

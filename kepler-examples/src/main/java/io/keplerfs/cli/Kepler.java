@@ -10,6 +10,7 @@ import io.keplerfs.cli.admin.ForceViewCommand;
 import io.keplerfs.cli.admin.GcCommand;
 import io.keplerfs.cli.admin.ImportCommand;
 import io.keplerfs.cli.admin.KeysCommand;
+import io.keplerfs.cli.admin.MergeCommand;
 import io.keplerfs.cli.admin.MirrorCommand;
 import io.keplerfs.cli.admin.OwnersCommand;
 import io.keplerfs.cli.admin.RebuildCommand;
@@ -128,6 +129,7 @@ public final class Kepler implements Runnable, Subcommand.Parent {
             "drain",
             "shrink",
             "evict",
+            "merge",
             "force-view",
             "upgrade",
             "mb",
@@ -240,6 +242,7 @@ public final class Kepler implements Runnable, Subcommand.Parent {
             case "drain" -> new DrainCommand();
             case "shrink" -> new ShrinkCommand();
             case "evict" -> new EvictCommand();
+            case "merge" -> new MergeCommand();
             case "force-view" -> new ForceViewCommand();
             case "upgrade" -> new UpgradeCommand();
             case "mb" -> new MbCommand();

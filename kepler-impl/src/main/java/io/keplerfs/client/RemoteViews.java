@@ -9,6 +9,7 @@ import io.keplerfs.json.ClusterJson;
 import io.keplerfs.values.NodeId;
 import java.util.List;
 import java.util.Map;
+import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 
 /** Shows and changes the view of the cluster over HTTP. Thread-safe. */
@@ -52,6 +53,11 @@ record RemoteViews(RequestFactory requests, GatewayClient client)
     @Override
     public CompletableFuture<Void> evictAsync(NodeId node) {
         return change(requests.changeView("evict " + node, requests.call("POST", ApiUrls.member(node, "evict"))));
+    }
+
+    @Override
+    public CompletableFuture<Void> mergeAsync(UUID cluster) {
+        return change(requests.merge(cluster));
     }
 
     @Override

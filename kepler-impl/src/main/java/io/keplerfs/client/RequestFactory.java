@@ -89,6 +89,12 @@ final class RequestFactory {
         return changeView("shrink the cluster", call("POST", url.build()));
     }
 
+    GatewayRequest merge(UUID cluster) {
+        HttpUrl.Builder url = ApiUrls.path("v1/cluster/merge").newBuilder();
+        parameter(url, "cluster", cluster.toString());
+        return changeView("merge with cluster " + cluster, call("POST", url.build()));
+    }
+
     /** Forces a view. Never repeated at a second gateway, because two forced views are two clusters. */
     GatewayRequest forceView(List<NodeId> survivors) {
         HttpUrl.Builder url = ApiUrls.path("v1/cluster/force-view").newBuilder();

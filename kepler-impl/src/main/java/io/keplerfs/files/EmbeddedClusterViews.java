@@ -7,6 +7,7 @@ import io.keplerfs.files.context.AsyncCalls;
 import io.keplerfs.values.NodeId;
 import java.util.List;
 import java.util.Map;
+import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 
 /** Serves the views of the cluster to the application of this node. Running calls end when the node closes. Thread-safe. */
@@ -45,6 +46,11 @@ record EmbeddedClusterViews(ClusterViews views, AsyncCalls calls)
     @Override
     public CompletableFuture<Void> evictAsync(NodeId node) {
         return calls.write((version, patience) -> views.evictAsync(node));
+    }
+
+    @Override
+    public CompletableFuture<Void> mergeAsync(UUID cluster) {
+        return calls.writeAsOperator((version, patience) -> views.mergeAsync(cluster));
     }
 
     @Override

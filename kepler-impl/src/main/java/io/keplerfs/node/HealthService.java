@@ -47,6 +47,7 @@ record HealthService(
         Provisioning provisioning,
         Supplier<String> keyProblem,
         Supplier<String> otherClusters,
+        Supplier<Optional<String>> mergeAdvice,
         Supplier<Optional<String>> mergeConflicts,
         Supplier<Optional<String>> wrongHashes,
         LongSupplier ownMissingFiles)
@@ -151,7 +152,7 @@ record HealthService(
     public CompletableFuture<NodeHealth> health(boolean withRedundant) {
         return calls.probe(
                 loop,
-                () -> check(withRedundant).thenApply(own -> withKeys(withLosses(withReplicas(withRegistry(own))))),
+                () -> check(withRedundant).thenApply(own -> withMerge(withKeys(withLosses(withReplicas(withRegistry(own)))))),
                 () -> {
                     NodeHealth liveness = liveness().join();
                     return liveness.live() ? Condition.UNREADY.because(calls.whyCutOff()) : liveness;
@@ -187,6 +188,15 @@ record HealthService(
                         own.reason() + "; files have only " + view.owners().size() + " of " + view.replication()
                                 + " replicas until more instances run",
                         ""))
+                .orElse(own);
+    }
+
+    /** The node stays ready, because an unrelated cluster must not take this one out of service. */
+    private NodeHealth withMerge(NodeHealth own) {
+        return mergeAdvice
+                .get()
+                .map(advice -> new NodeHealth(
+                        own.live(), own.ready(), own.writableShare(), own.redundant(), own.reason() + "; " + advice, own.keyProblem()))
                 .orElse(own);
     }
 

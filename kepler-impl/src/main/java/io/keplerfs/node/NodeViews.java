@@ -12,6 +12,7 @@ import io.keplerfs.cluster.repair.redundancy.RedundancyCheck;
 import io.keplerfs.cluster.replication.DiskUsageRpc;
 import io.keplerfs.cluster.rpc.MessageKind;
 import io.keplerfs.cluster.rpc.Rpc;
+import io.keplerfs.cluster.view.MergeOrders;
 import io.keplerfs.cluster.view.Ownership;
 import io.keplerfs.cluster.view.View;
 import io.keplerfs.cluster.view.ViewAdmin;
@@ -28,6 +29,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.TreeMap;
+import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import java.util.function.Supplier;
@@ -40,6 +42,7 @@ final class NodeViews implements ClusterViews {
     private final Store store;
     private final Views views;
     private final ViewAdmin viewAdmin;
+    private final MergeOrders mergeOrders;
     private final RedundancyCheck redundancy;
     private final IdentityGuard guard;
     private final CapacityCheck capacity;
@@ -49,6 +52,7 @@ final class NodeViews implements ClusterViews {
             Store store,
             Views views,
             ViewAdmin viewAdmin,
+            MergeOrders mergeOrders,
             RedundancyCheck redundancy,
             IdentityGuard guard,
             CapacityCheck capacity) {
@@ -57,6 +61,7 @@ final class NodeViews implements ClusterViews {
         this.store = store;
         this.views = views;
         this.viewAdmin = viewAdmin;
+        this.mergeOrders = mergeOrders;
         this.redundancy = redundancy;
         this.guard = guard;
     }
@@ -175,6 +180,11 @@ final class NodeViews implements ClusterViews {
     public CompletableFuture<Void> evictAsync(NodeId node) {
         Objects.requireNonNull(node, "node");
         return ifItFits(now -> capacity.requireRoomForEviction(now, node), () -> viewAdmin.evict(node));
+    }
+
+    @Override
+    public CompletableFuture<Void> mergeAsync(UUID cluster) {
+        return mergeOrders.order(Objects.requireNonNull(cluster, "cluster"));
     }
 
     @Override

@@ -22,6 +22,7 @@ import io.keplerfs.values.RepairJob;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.UUID;
 import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -73,6 +74,7 @@ final class KeplerEndpoint {
      * Makes a change, and returns the state of its topic after it.
      *
      * @param node labels or ids, separated by commas
+     * @param clusterId the other cluster of a merge
      */
     @WriteOperation
     public WebEndpointResponse<Object> change(
@@ -81,11 +83,12 @@ final class KeplerEndpoint {
             @Nullable String node,
             @Nullable String job,
             @Nullable Long bytesPerSecond,
-            @Nullable Boolean acceptDataLoss) {
+            @Nullable Boolean acceptDataLoss,
+            @Nullable UUID clusterId) {
         return EndpointAnswer.of(() -> {
             List<NodeId> nodes = node == null ? List.of() : find(node);
             JsonObject after = switch (topic) {
-                case "view" -> ClusterJson.VIEW.tree(changeView(action, nodes, Boolean.TRUE.equals(acceptDataLoss)));
+                case "view" -> ClusterJson.VIEW.tree(changeView(action, nodes, Boolean.TRUE.equals(acceptDataLoss), clusterId));
                 case "repair" ->
                     action.equals("missing")
                             ? missingFiles()
@@ -121,7 +124,7 @@ final class KeplerEndpoint {
         return new Gson().toJsonTree(answer).getAsJsonObject();
     }
 
-    private ViewStatus changeView(String action, List<NodeId> nodes, boolean acceptsDataLoss) throws KeplerException {
+    private ViewStatus changeView(String action, List<NodeId> nodes, boolean acceptsDataLoss, @Nullable UUID clusterId) throws KeplerException {
         ClusterViews views = cluster.admin().views();
         switch (action) {
             case "drain" -> views.drain(only(nodes));
@@ -129,6 +132,7 @@ final class KeplerEndpoint {
             case "shrink-to" -> views.drainAllBut(nodes);
             case "shrink-and-wait" -> shrinkAndWait(views, nodes);
             case "evict" -> views.evict(only(nodes));
+            case "merge" -> views.merge(required("clusterId", clusterId));
             case "force" -> {
                 if (!acceptsDataLoss || nodes.isEmpty()) {
                     throw new InvalidRequestException(
@@ -136,7 +140,7 @@ final class KeplerEndpoint {
                 }
                 views.force(nodes);
             }
-            default -> throw unknownAction(action, "drain, cancel-drain, shrink-to, shrink-and-wait, evict or force");
+            default -> throw unknownAction(action, "drain, cancel-drain, shrink-to, shrink-and-wait, evict, merge or force");
         }
         return views.status();
     }

@@ -180,6 +180,7 @@ final class HttpCalls {
                         node -> "/v1/cluster/force-view?survivors=n0&accept-data-loss=true",
                         "",
                         412),
+                route("POST /v1/cluster/merge", node -> "/v1/cluster/merge?cluster=0-0-0-0-1", "", 412),
                 route("POST /v1/cluster/shrink", node -> "/v1/cluster/shrink?keep=n0", "", 200),
                 route("GET /v1/cluster/upgrade", ""),
                 route("POST /v1/cluster/upgrade/hold", ""),

@@ -56,6 +56,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Flow;
 import java.util.concurrent.TimeUnit;
@@ -440,6 +441,7 @@ final class JavaCalls {
                         node -> node.admin.views().awaitShrinkTo(List.of(self(node)), left -> {})),
                 call("ClusterViews.drainAllBut", node -> node.admin.views().drainAllBut(List.of(self(node)))),
                 refused("ClusterViews.evict", node -> node.admin.views().evict(self(node))),
+                refused("ClusterViews.merge", node -> node.admin.views().merge(new UUID(0, 1))),
                 refused("ClusterViews.force", node -> node.admin.views().force(List.of(self(node)))),
                 call("ClusterRepair.status", node -> node.admin.repair().status()),
                 call("ClusterRepair.missingFiles", node -> node.admin.repair().missingFiles("", 10)),

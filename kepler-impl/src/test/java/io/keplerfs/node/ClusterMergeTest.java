@@ -95,6 +95,7 @@ class ClusterMergeTest {
         FileInfo later = alsoSmall.put("both", content("later", 2 * CHUNK));
 
         network.unite();
+        eventually().until(() -> MergeAdvice.follow(nodes.get(1).cluster()));
 
         awaitOwners(nodes, 5);
         for (KeplerNode node : nodes) {

@@ -7,6 +7,7 @@ import io.keplerfs.cluster.repair.audit.ManifestAudit;
 import io.keplerfs.cluster.repair.compare.AntiEntropy;
 import io.keplerfs.cluster.replication.Bandwidth;
 import io.keplerfs.cluster.rpc.Rpc;
+import io.keplerfs.cluster.view.MergeOrders;
 import io.keplerfs.cluster.view.ViewAdmin;
 import io.keplerfs.files.context.NodeContext;
 import io.keplerfs.spi.Membership;
@@ -19,6 +20,10 @@ import java.util.function.BiFunction;
 public record NodeInternals(NodeParts parts) {
     public NodeContext context() {
         return parts.nodeContext();
+    }
+
+    public MergeOrders mergeOrders() {
+        return parts.mergeOrders();
     }
 
     public ViewAdmin viewAdmin() {

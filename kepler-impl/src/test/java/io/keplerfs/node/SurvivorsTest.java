@@ -169,6 +169,11 @@ class SurvivorsTest {
         return Stream.concat(survivors.stream(), replacements.stream()).toList();
     }
 
+    /** A suspended node takes the command too. */
+    private void orderMerge() {
+        eventually().ignoreExceptions().until(() -> MergeAdvice.follow(replacements.get(0).cluster()));
+    }
+
     /** No node may deny the old file on the way. */
     private void awaitMerged(Optional<UUID> cluster, String... keys) throws IOException {
         eventually()
@@ -222,6 +227,7 @@ class SurvivorsTest {
                         .isInstanceOf(UnavailableException.class)
                         .hasMessageContaining("force-view"));
         force();
+        orderMerge();
         awaitMerged(cluster, "new", "old");
         assertThat(survivors.get(0).cluster().bucket("files").get("new")).isEqualTo(NEW);
     }
@@ -235,6 +241,7 @@ class SurvivorsTest {
         awaitOwners(survivors);
 
         network.unite();
+        orderMerge();
 
         awaitOwners(all());
         awaitMerged(cluster, "new", "old");
@@ -271,6 +278,7 @@ class SurvivorsTest {
 
         awaitSuspended("If the disks of c,d,e are lost for good, run on a: kepler force-view --survivors a,b ");
         force();
+        orderMerge();
 
         // The lost nodes may have had all copies of the old file.
         awaitOwners(all());
@@ -283,17 +291,17 @@ class SurvivorsTest {
     }
 
     @Test
-    void oneReplacementJoinsTheMajorityByItself() throws IOException {
+    void oneReplacementJoinsTheMajorityWithoutAForcedView() throws IOException {
         lose("abc", 2, "c");
         writeNewFile();
         Optional<UUID> cluster = survivors.get(0).cluster().status().clusterId();
 
         network.unite();
 
-        // The suspension ends by itself after about a second, so a look at the health can miss it.
         eventually()
                 .untilAsserted(() -> assertThat(warningsOf(cluster.orElseThrow().toString()))
                         .anyMatch(line -> line.contains("serves no calls: the files are in the earlier cluster")));
+        orderMerge();
 
         awaitMerged(cluster, "new", "old");
     }

@@ -9,6 +9,7 @@ import io.keplerfs.junit.KeplerTestCluster;
 import io.keplerfs.text.ReleaseName;
 import java.time.Duration;
 import java.util.Map;
+import java.util.UUID;
 import java.util.function.Consumer;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -38,11 +39,11 @@ class KeplerEndpointTest {
         withEndpoint(endpoint -> {
             assertAnswer(endpoint.status(), 200, "label=a", "epoch=1,");
             assertAnswer(endpoint.show("view"), 200, "state=active");
-            assertAnswer(endpoint.change("repair", "throttle", "a", null, 5_000_000_000L, null), 200, "=5000000000");
-            assertAnswer(endpoint.change("repair", "pause", null, "scrub", null, null), 200, "=paused");
+            assertAnswer(endpoint.change("repair", "throttle", "a", null, 5_000_000_000L, null, null), 200, "=5000000000");
+            assertAnswer(endpoint.change("repair", "pause", null, "scrub", null, null, null), 200, "=paused");
             assertAnswer(endpoint.show("repair"), 200, "=paused");
-            assertAnswer(endpoint.change("repair", "missing", null, null, null, null), 200, "files=[]");
-            assertAnswer(endpoint.change("upgrade", "hold", null, null, null, null), 200, "held=true");
+            assertAnswer(endpoint.change("repair", "missing", null, null, null, null, null), 200, "files=[]");
+            assertAnswer(endpoint.change("upgrade", "hold", null, null, null, null, null), 200, "held=true");
             assertAnswer(endpoint.show("upgrade"), 200, "held=true", ReleaseName.read());
         });
     }
@@ -50,15 +51,17 @@ class KeplerEndpointTest {
     @Test
     void aRefusalSaysWhatIsWrong() {
         withEndpoint(endpoint -> {
-            assertAnswer(endpoint.change("view", "shrink-to", null, null, null, null), 412, "message=");
+            assertAnswer(endpoint.change("view", "shrink-to", null, null, null, null, null), 412, "message=");
             assertAnswer(endpoint.show("ring"), 404, "view, repair or upgrade");
-            assertAnswer(endpoint.change("view", "kick", "a", null, null, null), 400, "evict");
-            assertAnswer(endpoint.change("view", "drain", null, null, null, null), 400, "'node'");
-            assertAnswer(endpoint.change("view", "drain", "b", null, null, null), 404, "'b'");
-            assertAnswer(endpoint.change("view", "evict", "a", null, null, null), 412, "message=");
-            assertAnswer(endpoint.change("view", "force", "a", null, null, false), 400, "acceptDataLoss");
-            assertAnswer(endpoint.change("repair", "start", null, "polish", null, null), 400, "scrub");
-            assertAnswer(endpoint.change("repair", "pause", "", "scrub", null, null), 404, "0 members");
+            assertAnswer(endpoint.change("view", "kick", "a", null, null, null, null), 400, "evict");
+            assertAnswer(endpoint.change("view", "drain", null, null, null, null, null), 400, "'node'");
+            assertAnswer(endpoint.change("view", "drain", "b", null, null, null, null), 404, "'b'");
+            assertAnswer(endpoint.change("view", "merge", null, null, null, null, null), 400, "clusterId");
+            assertAnswer(endpoint.change("view", "merge", null, null, null, null, new UUID(1, 2)), 412, "no member is in contact");
+            assertAnswer(endpoint.change("view", "evict", "a", null, null, null, null), 412, "message=");
+            assertAnswer(endpoint.change("view", "force", "a", null, null, false, null), 400, "acceptDataLoss");
+            assertAnswer(endpoint.change("repair", "start", null, "polish", null, null, null), 400, "scrub");
+            assertAnswer(endpoint.change("repair", "pause", "", "scrub", null, null, null), 404, "0 members");
         });
     }
 

@@ -189,7 +189,7 @@ class UploadsPropertyTest {
                     .asString()
                     .contains("unused=1")
                     .doesNotContain(key);
-            assertThat(endpoint.change("uploads", "dry-run", null, null, null, null)
+            assertThat(endpoint.change("uploads", "dry-run", null, null, null, null, null)
                             .getBody())
                     .asString()
                     .contains("unusedKeys=[" + key);

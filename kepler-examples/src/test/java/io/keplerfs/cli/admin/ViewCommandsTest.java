@@ -21,6 +21,13 @@ class ViewCommandsTest {
     private final Terminal terminal = new Terminal();
 
     @Test
+    void aMergeNeedsTheIdOfTheOtherCluster() {
+        String other = "2f1c0e64-6d5b-4c8e-9d0a-0f6a3f7b1c22";
+        assertThat(terminal.run("merge", "node-b").exitCode()).isEqualTo(2);
+        assertThat(terminal.run("merge", other).out()).contains("The merge with cluster " + other + " is ordered");
+    }
+
+    @Test
     void aShrinkNamesTheRemovedNodesAndSaysThatTheirDisksMayBeWiped() {
         assertThat(terminal.run("shrink", "--keep", "node-a").out())
                 .contains("node-gone (" + FakeViews.GONE + "), node-b (" + FakeViews.TWO + ")")

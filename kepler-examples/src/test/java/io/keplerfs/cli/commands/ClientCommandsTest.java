@@ -715,6 +715,7 @@ class ClientCommandsTest {
                 "status",
                 "drain",
                 "evict",
+                "merge",
                 "force-view",
                 "mb",
                 "buckets",

@@ -22,6 +22,8 @@ import io.keplerfs.cli.Terminal;
 import io.keplerfs.folder.Folder;
 import io.keplerfs.folder.FolderOptions;
 import io.keplerfs.folder.PrefixWatch;
+import io.keplerfs.node.MergeAdvice;
+import io.keplerfs.spi.Store;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -30,6 +32,7 @@ import java.nio.file.Path;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 
 /**
@@ -76,6 +79,7 @@ final class ExampleScene implements AutoCloseable {
         switch (command) {
             case "evict" -> stop("node-c");
             case "force-view" -> stop("node-c", "node-d");
+            case "merge" -> meetAnotherCluster();
             case "rebuild" -> loseTheCluster();
             default -> {}
         }
@@ -127,6 +131,23 @@ final class ExampleScene implements AutoCloseable {
                  "thumbnails": {"kind": "webhook", "url": "http://127.0.0.1:%d", "secret": "%s"}}
                 """.formatted(
                         offsite.httpUri().orElseThrow(), receiver.getAddress().getPort(), KEY_SECRET));
+    }
+
+    private void meetAnotherCluster() throws IOException {
+        Store store = network.newStore();
+        network.split(Set.of(store.nodeId()));
+        KeplerNode other = KeplerNode.start(KeplerOptions.inMemory("node-x", network)
+                .store(() -> store)
+                .clusterSecret(LocalCluster.SECRET)
+                .build());
+        cleanups.add(other::close);
+        other.cluster().createBucket("letters").put("first", new byte[1]);
+        network.unite();
+        shell.export(
+                "other",
+                await().atMost(LocalCluster.PATIENCE)
+                        .until(() -> MergeAdvice.in(cluster().status().health()), Optional::isPresent)
+                        .orElseThrow());
     }
 
     private void stop(String... labels) {

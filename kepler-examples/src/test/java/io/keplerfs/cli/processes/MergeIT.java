@@ -8,6 +8,7 @@ import io.keplerfs.ClusterStatus;
 import io.keplerfs.KeplerCluster;
 import io.keplerfs.cli.content.SeededStream;
 import io.keplerfs.cli.daemon.FreePorts;
+import io.keplerfs.node.MergeAdvice;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -55,6 +56,17 @@ class MergeIT {
                     .start();
         }
 
+        for (Daemon daemon : daemons.subList(1, 3)) {
+            await(daemon.label() + " asks for the command, and takes it")
+                    .atMost(Daemons.PATIENCE)
+                    .failFast(daemon::requireRunning)
+                    .ignoreExceptions()
+                    .until(() -> {
+                        try (KeplerCluster cluster = daemon.connect()) {
+                            return MergeAdvice.follow(cluster);
+                        }
+                    });
+        }
         for (Daemon daemon : daemons) {
             await(daemon.label() + " has everything")
                     .atMost(Daemons.PATIENCE)

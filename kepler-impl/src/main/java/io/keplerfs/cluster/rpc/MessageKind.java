@@ -51,6 +51,8 @@ public enum MessageKind {
     LEVEL_PROMISE(50),
     /** View: force a view of these survivors, of which you are one. */
     FORCE_VIEW(101),
+    /** View: return whether a merge with that cluster is ordered, and whether you have no file. */
+    MERGE_ORDER(103),
     /** View: return whether you are stopping, and want to be drained with me. */
     STOPPING(102),
     /** The last owners stop. End your writes, and return whether one still runs. */

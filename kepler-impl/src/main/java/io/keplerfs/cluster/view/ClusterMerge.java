@@ -3,10 +3,12 @@ package io.keplerfs.cluster.view;
 import io.keplerfs.base.async.Loop;
 import io.keplerfs.spi.ClusterCard;
 import io.keplerfs.spi.MemberInfo;
+import io.keplerfs.values.NodeId;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
 import org.slf4j.Logger;
@@ -14,7 +16,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Makes two clusters with data one, after they were founded apart and have met. The smaller one joins the larger one,
- * unless it is what {@link Survivors} have forced. Confined to the loop.
+ * unless it is what {@link Survivors} have forced. It takes no step unless {@link MergeOrders} allows that. Confined to the loop.
  *
  * <p>The members of a cluster agree on this as on any other view: the next view of the smaller cluster is the present view
  * of the larger one. That view must have a higher epoch, and the larger cluster must have agreed on it since both have met.
@@ -30,19 +32,29 @@ public final class ClusterMerge {
      */
     private static final Duration MOST_AHEAD = Duration.ofHours(6);
 
+    /** The membership greets another cluster ever more rarely, so this node repeats its comparison by itself. */
+    private static final Duration COMPARE_EVERY = Duration.ofSeconds(2);
+
     private static final Logger log = LoggerFactory.getLogger(ClusterMerge.class);
 
     private final Loop loop;
     private final Views views;
     private final ViewProposer proposer;
     private final Survivors survivors;
+    private final MergeOrders orders;
     /** The epochs at which this node has met other clusters. */
     private final Map<UUID, Long> epochsWhenMet = new HashMap<>();
 
     private final Set<UUID> warnedOf = new HashSet<>();
+    /** Nodes of other clusters that are being asked. */
+    private final Set<NodeId> comparing = new HashSet<>();
+    /** The clusters with which this node will compare again. */
+    private final Set<UUID> scheduled = new HashSet<>();
+
     private boolean busy;
 
-    public ClusterMerge(Loop loop, Views views, ViewProposer proposer, Survivors survivors) {
+    public ClusterMerge(Loop loop, Views views, ViewProposer proposer, Survivors survivors, MergeOrders orders) {
+        this.orders = orders;
         this.loop = loop;
         this.views = views;
         this.proposer = proposer;
@@ -66,14 +78,38 @@ public final class ClusterMerge {
     }
 
     private void compareWith(MemberInfo other) {
-        if (!busy) {
-            busy = true;
-            loop.when(views.gossip().learnFrom(other.id()), (known, failure) -> {
-                busy = false;
-                Ownership there = known == null ? null : known.ownership();
-                if (there != null && !there.hasEnded() && !there.current().isBridge()) {
+        if (!comparing.add(other.id())) {
+            return;
+        }
+        loop.when(views.gossip().learnFrom(other.id()), (known, failure) -> {
+            Ownership there = known == null ? null : known.ownership();
+            UUID ours = views.clusterId().orElse(null);
+            if (known == null || there == null || there.hasEnded() || there.current().isBridge() || ours == null || !isApart(known.clusterId())) {
+                comparing.remove(other.id());
+                return;
+            }
+            UUID theirs = there.current().clusterId();
+            loop.when(orders.allow(ours, theirs, other), (isAllowed, never) -> {
+                comparing.remove(other.id());
+                if (Boolean.TRUE.equals(isAllowed) && !busy && views.clusterId().equals(Optional.of(ours))) {
                     compare(there.current(), known.clusterMillis());
                 }
+                compareAgain(theirs, other);
+            });
+        });
+    }
+
+    /** A member that was away can still call from a cluster that this node has left. It learns of the end, and needs no order. */
+    private boolean isApart(UUID cluster) {
+        return !views.clusterId().equals(Optional.of(cluster)) && !views.former().contains(cluster);
+    }
+
+    private void compareAgain(UUID theirs, MemberInfo other) {
+        if (orders.isInContact(theirs) && scheduled.add(theirs)) {
+            loop.schedule(COMPARE_EVERY, () -> {
+                scheduled.remove(theirs);
+                survivors.met(other.id(), () -> compareWith(other));
+                compareAgain(theirs, other);
             });
         }
     }

@@ -165,7 +165,7 @@ public final class Survivors {
         String answering = labels(theirs, survivors::containsKey);
         String silent = labels(theirs, id -> !survivors.containsKey(id));
         return "the files are in the earlier cluster " + theirs.clusterId() + ", of which " + answering
-                + " still runs. This cluster was founded without them. Both merge by themselves if a majority of that one runs"
+                + " still runs. This cluster was founded without them. Both can merge if a majority of that one runs"
                 + (silent.isEmpty()
                         ? ""
                         : ". Otherwise that one needs a forced view" + Views.FORCE_WITHOUT_GATEWAY

@@ -8,7 +8,7 @@
  * a new view arrives:   ViewGossip → Views → StoredOwnership (sets old registers aside, stores the stage)
  *                       Views → repair.OwnershipChange → RegisterTransfer, and then the chunks
  * before any view:      ClusterFounding (FoundingVote decides who founds) → Views
- * two clusters meet:    ClusterMerge → ViewProposer → Views → FormerClusters → FormerClusterRows, which files reads
+ * two clusters meet:    ClusterMerge (if MergeOrders allows it) → ViewProposer → Views → FormerClusters → FormerClusterRows, which files reads
  * values:               View (of ViewMember), Ownership (current and next view), ShardPage (registers that move)
  * </pre>
  *

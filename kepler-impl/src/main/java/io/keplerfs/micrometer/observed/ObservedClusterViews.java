@@ -6,6 +6,7 @@ import io.keplerfs.admin.ViewStatus;
 import io.keplerfs.values.NodeId;
 import java.util.List;
 import java.util.Map;
+import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.LongConsumer;
 
@@ -89,6 +90,16 @@ final class ObservedClusterViews extends ObservedHandle<ClusterViews> implements
     @Override
     public CompletableFuture<Void> evictAsync(NodeId node) {
         return observer.async("clusterViews.evict", () -> delegate.evictAsync(node));
+    }
+
+    @Override
+    public void merge(UUID cluster) throws KeplerException {
+        observer.run("clusterViews.merge", () -> delegate.merge(cluster));
+    }
+
+    @Override
+    public CompletableFuture<Void> mergeAsync(UUID cluster) {
+        return observer.async("clusterViews.merge", () -> delegate.mergeAsync(cluster));
     }
 
     @Override

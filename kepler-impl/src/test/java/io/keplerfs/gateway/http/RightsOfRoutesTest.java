@@ -69,6 +69,7 @@ class RightsOfRoutesTest {
                     "/v1/cluster/members/{node}/drain",
                     "/v1/cluster/members/{node}/evict",
                     "/v1/cluster/force-view",
+                    "/v1/cluster/merge",
                     "/v1/cluster/shrink",
                     "/v1/cluster/upgrade/hold",
                     "/v1/cluster/upgrade/finish",

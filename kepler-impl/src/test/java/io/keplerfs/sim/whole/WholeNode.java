@@ -493,6 +493,11 @@ public class WholeNode {
         return parts == null || parts.views().former().isHandingOver();
     }
 
+    /** Whether its health asks for the command that merges two clusters. Sends no message. */
+    public boolean awaitsMergeOrder() {
+        return isServing() && parts != null && !new NodeInternals(parts).mergeOrders().waiting().isEmpty();
+    }
+
     public <T> T onDisk(java.util.function.Function<Store.Snapshot, T> query) {
         return diskContent.tables.read(query::apply);
     }

@@ -31,7 +31,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Holds whole nodes with their disks and their network, in one thread of virtual time. Scripted tests and random runs share it. It
- * begins without a node, and nothing fails in it unless somebody asks for that.
+ * begins without a node, and nothing fails in it unless somebody asks for that. Its {@link MergeOperator} merges clusters that meet.
  */
 public final class World {
     public static final String BUCKET = "files";
@@ -69,6 +69,8 @@ public final class World {
     /** The longest time for which a queued task waits after its node has read it. Without a delay, it nearly always wins a race with a caller. */
     public Duration taskDelay = Duration.ZERO;
 
+    public final MergeOperator mergeOperator = new MergeOperator(this);
+
     final PlantedNodeBug bug;
     /** How often each order, fault and outcome has occurred. */
     public final Map<String, Long> counts = new TreeMap<>();
@@ -100,6 +102,7 @@ public final class World {
         random = loop.fork();
         network = new FaultyNetwork(this);
         membership = new SimMembership(loop, network);
+        mergeOperator.watch();
     }
 
     /** Makes a world that shares only the time with this one, so that no fault or order reaches its nodes. */

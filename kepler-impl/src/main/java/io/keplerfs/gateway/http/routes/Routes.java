@@ -151,6 +151,7 @@ public final class Routes {
                 new Route("DELETE", "/v1/cluster/members/{node}/drain", OPERATE, noBody(views::cancelDrain)),
                 new Route("POST", "/v1/cluster/members/{node}/evict", OPERATE, noBody(views::evict)),
                 new Route("POST", "/v1/cluster/shrink", OPERATE, noBody(views::shrink)),
+                new Route("POST", "/v1/cluster/merge", OPERATE, noBody(views::merge)),
                 new Route("POST", "/v1/cluster/force-view", OPERATE, noBody(views::force)),
                 new Route("GET", "/v1/cluster/upgrade", ANY_KEY, noBody(upgrade::status)),
                 new Route("POST", "/v1/cluster/upgrade/hold", OPERATE, noBody(upgrade::hold)),

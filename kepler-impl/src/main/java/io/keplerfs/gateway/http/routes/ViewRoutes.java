@@ -15,6 +15,7 @@ import io.keplerfs.values.NodeId;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 
@@ -54,6 +55,17 @@ final class ViewRoutes {
     void evict(Exchange exchange, RequestTarget target) throws RefusedRequestException {
         target.query().allowOnly();
         change(exchange, node(target.key()), views::evictAsync);
+    }
+
+    void merge(Exchange exchange, RequestTarget target) throws RefusedRequestException {
+        target.query().allowOnly("cluster");
+        UUID cluster;
+        try {
+            cluster = UUID.fromString(target.query().text("cluster").orElse(""));
+        } catch (IllegalArgumentException malformed) {
+            throw RefusedRequestException.invalid("the parameter cluster must be the id of the other cluster, as health names it");
+        }
+        change(exchange, CompletableFuture.completedFuture(cluster), views::mergeAsync);
     }
 
     /** Forces a view. The caller must confirm that this can lose data. */

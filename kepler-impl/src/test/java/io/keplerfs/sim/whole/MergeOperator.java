@@ -1,0 +1,41 @@
+package io.keplerfs.sim.whole;
+
+import static java.util.concurrent.CompletableFuture.completedFuture;
+
+import io.keplerfs.KeplerCluster;
+import io.keplerfs.node.MergeAdvice;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+
+/** Runs {@code kepler merge} whenever the health of a node asks for it. It asks the nodes in turn, and draws no random number. */
+public final class MergeOperator {
+    private static final Duration LOOK_EVERY = Duration.ofSeconds(1);
+
+    /** While this is false, no command is given. */
+    public boolean isOnDuty = true;
+
+    private final World world;
+    private int turn;
+
+    MergeOperator(World world) {
+        this.world = world;
+    }
+
+    void watch() {
+        List<WholeNode> asking = world.nodes(node -> node.awaitsMergeOrder() && !node.isPaused());
+        if (isOnDuty && !asking.isEmpty()) {
+            WholeNode node = asking.get(turn++ % asking.size());
+            world.note("merge command", node.name());
+            var unused = world.call(node, MergeOperator::followAdvice);
+        }
+        world.loop.after(LOOK_EVERY, this::watch);
+    }
+
+    private static CompletableFuture<Void> followAdvice(KeplerCluster cluster) {
+        return cluster.statusAsync()
+                .thenCompose(status -> MergeAdvice.in(status.health())
+                        .map(cluster.admin().views()::mergeAsync)
+                        .orElse(completedFuture(null)));
+    }
+}
