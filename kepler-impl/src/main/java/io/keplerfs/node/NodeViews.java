@@ -156,24 +156,33 @@ final class NodeViews implements ClusterViews {
     @Override
     public CompletableFuture<Void> drainAllButAsync(List<NodeId> nodes) {
         List<NodeId> kept = List.copyOf(nodes);
-        return ifItFits(
+        Supplier<CompletableFuture<View>> shrink = checked(
                 now -> capacity.requireRoomForDrain(now, member -> kept.contains(member.id())),
                 () -> viewAdmin.drainAllBut(kept));
+        // A shrink that keeps all members is the cancel of a shrink.
+        return viewAdmin
+                .inAgreedView(shrink, view -> kept.containsAll(view.ids()))
+                .thenAccept(agreed -> {});
     }
 
     private CompletableFuture<Void> ifItFits(
             Function<Ownership, CompletableFuture<Void>> check, Supplier<CompletableFuture<View>> order) {
-        return viewAdmin
-                .inNewestView(() -> views.ownership()
-                        .map(check)
-                        .orElseGet(() -> CompletableFuture.completedFuture(null))
-                        .thenCompose(fits -> order.get()))
-                .thenAccept(agreed -> {});
+        return viewAdmin.inNewestView(checked(check, order)).thenAccept(agreed -> {});
+    }
+
+    private Supplier<CompletableFuture<View>> checked(
+            Function<Ownership, CompletableFuture<Void>> check, Supplier<CompletableFuture<View>> order) {
+        return () -> views.ownership()
+                .map(check)
+                .orElseGet(() -> CompletableFuture.completedFuture(null))
+                .thenCompose(fits -> order.get());
     }
 
     @Override
     public CompletableFuture<Void> cancelDrainAsync(NodeId node) {
-        return viewAdmin.inNewestView(() -> viewAdmin.cancelDrain(node)).thenAccept(agreed -> {});
+        return viewAdmin
+                .inAgreedView(() -> viewAdmin.cancelDrain(node), view -> true)
+                .thenAccept(agreed -> {});
     }
 
     @Override

@@ -43,13 +43,37 @@ public record ViewAdmin(
      * the view that it knows. It then asks the voters, reads their votes, and repeats the order if there is a later view.
      */
     public CompletableFuture<View> inNewestView(Supplier<CompletableFuture<View>> order) {
-        long knownEpoch = views.ownership().map(known -> known.newest().epoch()).orElse(0L);
+        long knownEpoch = knownEpoch();
         return order.get()
                 .thenComposeAsync(
-                        view -> view.epoch() > knownEpoch && proposer.hasProposed(view)
+                        view -> hasAgreedSince(knownEpoch, view)
                                 ? CompletableFuture.completedFuture(view)
                                 : confirm(view, order),
                         loop::execute);
+    }
+
+    /**
+     * As {@link #inNewestView}, for an order that calls drains off. It has a view agreed even if it finds nothing to change. A minority
+     * of the voters may have accepted a drain as the next view. A read can miss it, and any later proposal could complete it.
+     *
+     * @param callsOff whether the order is such a cancel, judged by the view in which it holds
+     */
+    public CompletableFuture<View> inAgreedView(Supplier<CompletableFuture<View>> order, Predicate<View> callsOff) {
+        long knownEpoch = knownEpoch();
+        return inNewestView(order)
+                .thenComposeAsync(
+                        view -> hasAgreedSince(knownEpoch, view) || !callsOff.test(view)
+                                ? CompletableFuture.completedFuture(view)
+                                : proposer.requestViewAfter(TIMEOUT, view).thenCompose(next -> order.get()),
+                        loop::execute);
+    }
+
+    private long knownEpoch() {
+        return views.ownership().map(known -> known.newest().epoch()).orElse(0L);
+    }
+
+    private boolean hasAgreedSince(long knownEpoch, View view) {
+        return view.epoch() > knownEpoch && proposer.hasProposed(view);
     }
 
     private CompletableFuture<View> confirm(View view, Supplier<CompletableFuture<View>> order) {
