@@ -71,6 +71,8 @@ public interface Versions {
      * @param options their condition is about the newest version of the key, even if that is a marker
      * @return what was removed. Empty if there was no such version, or if an earlier attempt has removed it
      * @throws ForbiddenException if the version is {@linkplain Hold held}
+     * @throws PreconditionFailedException if the condition fails, or if the id is that of a list of older versions which was reported as
+     *     missing, and which the call has restored instead
      */
     default Optional<FileVersion> delete(String key, VersionId version, DeleteOptions options) throws KeplerException {
         return Waiting.forResult(Waiting.withoutCallbackExecutor(this).deleteAsync(key, version, options));

@@ -129,6 +129,7 @@ public record FileEdits(
         private final FileChange.Removal change;
         private final Deadline deadline;
         private volatile boolean isPageLost;
+        private volatile boolean isPageRestored;
         private volatile Optional<FileVersion> removed = Optional.empty();
 
         VersionRemoval(RegisterKey key, FileChange.Removal change, Deadline deadline) {
@@ -146,8 +147,11 @@ public record FileEdits(
         public Optional<Supplier<CompletableFuture<?>>> preparation(History before) {
             return before.findPage(change.name())
                     .filter(page -> !isPageLost)
-                    .map(page -> () -> history.rescue(key, page, deadline.left())
-                            .thenAccept(isRescued -> isPageLost = !isRescued));
+                    .map(page ->
+                            () -> history.rescue(key, page, deadline.left()).thenAccept(isRescued -> {
+                                isPageRestored = isRescued;
+                                isPageLost = !isRescued;
+                            }));
         }
 
         /** A version that is still there was not removed. But another one may have become the unversioned one. */
@@ -175,6 +179,14 @@ public record FileEdits(
 
         @Override
         public History apply(RegisterValue current, History before) throws KeplerException {
+            if (isPageRestored) {
+                throw ManifestCommitter.refusal(
+                        key,
+                        "the list of older versions " + change.name()
+                                + " is not lost. This node could still read it, and"
+                                + " has restored its versions with their holds. Nothing was removed",
+                        current);
+            }
             History next = FileRules.apply(history.stateOf(key, current, before, buckets), change);
             removed = find(before)
                     .map(version ->

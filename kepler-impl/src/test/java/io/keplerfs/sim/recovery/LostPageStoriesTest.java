@@ -13,6 +13,7 @@ import io.keplerfs.FileVersion;
 import io.keplerfs.ForbiddenException;
 import io.keplerfs.Hold;
 import io.keplerfs.ListOptions;
+import io.keplerfs.PreconditionFailedException;
 import io.keplerfs.PutOptions;
 import io.keplerfs.UnavailableException;
 import io.keplerfs.admin.MissingFiles;
@@ -80,7 +81,7 @@ class LostPageStoriesTest {
         List<VersionId> all = versions(1);
         rotOn(0, 1, 2);
 
-        assertThat(removePage(DeleteOptions.defaults())).isEmpty();
+        assertRestoredBy(DeleteOptions.defaults());
 
         assertThat(versions(2)).hasSize(VERSIONS).isEqualTo(all);
     }
@@ -119,12 +120,18 @@ class LostPageStoriesTest {
         rotOn(0, 1, 2);
         assertThatThrownBy(() -> setHold(2, held, Hold.NONE)).hasCauseInstanceOf(CorruptFileException.class);
 
-        assertThat(removePage(DeleteOptions.defaults().withHoldOverridden())).isEmpty();
+        assertRestoredBy(DeleteOptions.defaults().withHoldOverridden());
 
         assertThat(versions(2)).isEqualTo(all);
         assertThatThrownBy(() -> remove(held, DeleteOptions.defaults())).hasCauseInstanceOf(ForbiddenException.class);
         setHold(2, held, Hold.NONE);
         assertThat(remove(held, DeleteOptions.defaults())).isPresent();
+    }
+
+    private void assertRestoredBy(DeleteOptions removal) {
+        assertThatThrownBy(() -> removePage(removal))
+                .hasCauseInstanceOf(PreconditionFailedException.class)
+                .hasMessageContainingAll(page.id().toString(), "has restored", "Nothing was removed");
     }
 
     private void setHold(int through, VersionId version, Hold hold) {

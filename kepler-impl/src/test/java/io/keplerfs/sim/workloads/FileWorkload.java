@@ -20,6 +20,7 @@ import io.keplerfs.InvalidRequestException;
 import io.keplerfs.ListOptions;
 import io.keplerfs.NotFoundException;
 import io.keplerfs.Piece;
+import io.keplerfs.PreconditionFailedException;
 import io.keplerfs.PutOptions;
 import io.keplerfs.UnavailableException;
 import io.keplerfs.base.async.CompletionFailures;
@@ -694,14 +695,18 @@ public final class FileWorkload implements Workload {
                                 id -> giveUp(bucket, key, id))));
     }
 
-    /** A bucket with holds gives up a lost page only with the override that its refusal names. */
+    /**
+     * A bucket with holds gives up a lost page only with the override that its refusal names. The removal is also refused if it
+     * has restored the page.
+     */
     private static CompletableFuture<Optional<FileVersion>> giveUp(Bucket bucket, String key, VersionId id) {
         DeleteOptions options = DeleteOptions.defaults();
         return bucket.versions()
                 .deleteAsync(key, id, options)
                 .exceptionallyCompose(Futures.recover(
                         ForbiddenException.class,
-                        refused -> bucket.versions().deleteAsync(key, id, options.withHoldOverridden())));
+                        refused -> bucket.versions().deleteAsync(key, id, options.withHoldOverridden())))
+                .exceptionallyCompose(Futures.fallback(PreconditionFailedException.class, Optional.empty()));
     }
 
     /** The removal of a lost page restores it if the node has it in its cache. Its versions then come back with their holds. */
