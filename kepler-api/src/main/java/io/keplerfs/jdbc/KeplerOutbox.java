@@ -81,8 +81,8 @@ public final class KeplerOutbox implements AutoCloseable {
      * If the call fails, roll the transaction back. Its exceptions are unchecked, because {@code @Transactional} commits after a checked
      * one.
      *
-     * <p>Puts of one key take effect in the order of their calls, if each transaction has ended before the next call. To be sure of
-     * that, change or lock your own row first.
+     * <p>Puts of one key take effect in the order of their commits. For that, the call locks the key until the transaction ends, as
+     * an update locks a row. It waits if another open transaction has put that key.
      *
      * @param transaction a connection to the database of this outbox, without auto-commit
      * @param bucket a bucket of the cluster of this outbox

@@ -31,7 +31,7 @@ record OutboxTable(DataSource database, TableName name) {
     /**
      * One committed put.
      *
-     * @param id rises in the order of the puts
+     * @param id rises in the order of the commits, among the rows of one file
      * @param writer the outbox that has made the put
      */
     record Row(long id, String bucket, String key, String uploadId, String writer) {
@@ -80,7 +80,9 @@ record OutboxTable(DataSource database, TableName name) {
         }
     }
 
+    /** Waits for other open transactions with a row of this file. */
     void insert(Connection transaction, String bucket, String key, String uploadId, String writer) throws SQLException {
+        OutboxLock.take(transaction, name.sql(), bucket + "/" + key);
         String sql = "INSERT INTO " + name.sql() + " (bucket, file_key, upload_id, writer) VALUES (?, ?, ?, ?)";
         try (PreparedStatement statement = transaction.prepareStatement(sql)) {
             statement.setString(1, bucket);
