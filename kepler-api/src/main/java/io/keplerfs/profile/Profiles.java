@@ -10,6 +10,7 @@ import io.keplerfs.text.PathText;
 import io.keplerfs.text.SystemText;
 import io.keplerfs.text.TextFile;
 import io.keplerfs.text.Words;
+import io.keplerfs.work.PrivateAcl;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
 import java.nio.file.FileSystemException;
@@ -218,8 +219,7 @@ public final class Profiles {
                     FileChannel.open(directory.resolve(target.getFileName() + ".lock"), CREATE, WRITE)) {
                 lock.lock();
                 List<String> lines = change.apply(read());
-                // Only its owner can read a temporary file.
-                Path next = Files.createTempFile(directory, "profiles", ".tmp");
+                Path next = PrivateAcl.createTempFile(directory, "profiles");
                 try {
                     Files.write(next, lines, UTF_8, WRITE, SYNC);
                     Files.move(next, target, StandardCopyOption.ATOMIC_MOVE);

@@ -16,6 +16,7 @@ import io.keplerfs.text.FileKinds;
 import io.keplerfs.text.TextFile;
 import io.keplerfs.text.Words;
 import io.keplerfs.values.Target;
+import io.keplerfs.work.PrivateAcl;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.InputStreamReader;
@@ -76,8 +77,7 @@ public record SavedConfig(ClusterConfig config, CopyOpener copies, FollowClock c
         }
         Path place = Files.exists(file) ? replaceable(file, passphrase) : file.toAbsolutePath();
         Path directory = Objects.requireNonNull(place.getParent()).toRealPath();
-        // Only its owner can read a temporary file.
-        Path draft = Files.createTempFile(directory, ".kepler-config", ".tmp");
+        Path draft = PrivateAcl.createTempFile(directory, ".kepler-config");
         try {
             Files.writeString(draft, text, StandardOpenOption.WRITE, StandardOpenOption.SYNC);
             Files.move(draft, place, StandardCopyOption.ATOMIC_MOVE);

@@ -37,10 +37,7 @@ final class ModeCorrection {
         correction.correctContent(root);
         correction.correct(root);
         if (correction.corrected > 0) {
-            log.info(
-                    "{} paths in {} were open to other users. They have mode 700 or 600 now",
-                    correction.corrected,
-                    root);
+            log.info("{} paths in {} were open to other users. They are private now", correction.corrected, root);
         }
         if (correction.firstFailure != null) {
             log.warn(
