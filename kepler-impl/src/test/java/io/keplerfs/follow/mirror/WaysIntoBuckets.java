@@ -205,6 +205,7 @@ final class WaysIntoBuckets implements AutoCloseable {
                         (bucket, headers) ->
                                 send(s3.put(nameIn(bucket)).headers(headers).body(CONTENT))),
                 new Way("S3 `UploadPart`", true, this::putS3Parts),
+                call("S3 `UploadPartCopy`", this::copyS3Part),
                 new Way("S3 `PostObject`", true, this::postForm),
                 call(
                         "S3 `CopyObject`",
@@ -323,10 +324,27 @@ final class WaysIntoBuckets implements AutoCloseable {
     }
 
     private void putS3Parts(Bucket bucket, String... headers) throws IOException {
-        String upload = nameIn(bucket) + "?uploadId="
+        String upload = beginS3Upload(bucket);
+        completeS3Upload(
+                upload,
+                send(s3.put(upload + "&partNumber=1").headers(headers).body(CONTENT))
+                        .header("ETag"));
+    }
+
+    private void copyS3Part(Bucket bucket) throws IOException {
+        String upload = beginS3Upload(bucket);
+        completeS3Upload(
+                upload,
+                send(s3.put(upload + "&partNumber=1").header("x-amz-copy-source", ORIGIN + "/" + KEY))
+                        .text("ETag"));
+    }
+
+    private String beginS3Upload(Bucket bucket) throws IOException {
+        return nameIn(bucket) + "?uploadId="
                 + send(s3.post(nameIn(bucket) + "?uploads")).text("UploadId");
-        String etag = send(s3.put(upload + "&partNumber=1").headers(headers).body(CONTENT))
-                .header("ETag");
+    }
+
+    private void completeS3Upload(String upload, String etag) throws IOException {
         send(s3.post(upload)
                 .body("<CompleteMultipartUpload><Part><PartNumber>1</PartNumber><ETag>" + etag
                         + "</ETag></Part></CompleteMultipartUpload>"));
