@@ -36,11 +36,13 @@ class DocumentedNamesTest {
             "BadDigest",
             "ChainedTransactionManager",
             "CopyObject",
+            "Deny",
             "InvalidDigest",
             "LazyConnectionDataSourceProxy",
             "PostObject",
             "PutObject",
             "UploadPart",
+            "UploadPartCopy",
             "ObjectCreated",
             "Repair");
 
