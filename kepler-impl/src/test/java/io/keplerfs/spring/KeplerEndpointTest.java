@@ -73,7 +73,7 @@ class KeplerEndpointTest {
             KeplerNode last = nodes.node(3);
 
             assertAnswer(
-                    new KeplerEndpoint(cluster, Map::of).change("view", "drain", last.label(), null, null, null),
+                    new KeplerEndpoint(cluster, Map::of).change("view", "drain", last.label(), null, null, null, null),
                     200,
                     last.id().toString());
 
@@ -82,7 +82,7 @@ class KeplerEndpointTest {
 
             assertAnswer(
                     new KeplerEndpoint(cluster, Map::of)
-                            .change("view", "shrink-to", nodes.node(0).label(), null, null, null),
+                            .change("view", "shrink-to", nodes.node(0).label(), null, null, null, null),
                     200,
                     "epoch=");
             await().atMost(Duration.ofMinutes(2))
