@@ -1,5 +1,6 @@
 package io.keplerfs.node;
 
+import io.keplerfs.admin.MergeAdvice;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.keplerfs.Bucket;

@@ -22,7 +22,7 @@ import io.keplerfs.cli.Terminal;
 import io.keplerfs.folder.Folder;
 import io.keplerfs.folder.FolderOptions;
 import io.keplerfs.folder.PrefixWatch;
-import io.keplerfs.node.MergeAdvice;
+import io.keplerfs.admin.MergeAdvice;
 import io.keplerfs.spi.Store;
 import java.io.IOException;
 import java.net.InetAddress;

@@ -8,7 +8,7 @@ import io.keplerfs.ClusterStatus;
 import io.keplerfs.KeplerCluster;
 import io.keplerfs.cli.content.SeededStream;
 import io.keplerfs.cli.daemon.FreePorts;
-import io.keplerfs.node.MergeAdvice;
+import io.keplerfs.admin.MergeAdvice;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;

@@ -6,7 +6,7 @@ import io.keplerfs.Durability;
 import io.keplerfs.NodeHealth;
 import io.keplerfs.PreconditionFailedException;
 import io.keplerfs.PutOptions;
-import io.keplerfs.node.MergeAdvice;
+import io.keplerfs.admin.MergeAdvice;
 import io.keplerfs.sim.plans.Simulation;
 import io.keplerfs.sim.whole.ClustersApart;
 import io.keplerfs.sim.whole.WholeNode;

@@ -3,7 +3,7 @@ package io.keplerfs.sim.whole;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import io.keplerfs.KeplerCluster;
-import io.keplerfs.node.MergeAdvice;
+import io.keplerfs.admin.MergeAdvice;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;

@@ -1,4 +1,4 @@
-package io.keplerfs.node;
+package io.keplerfs.admin;
 
 import io.keplerfs.KeplerException;
 import io.keplerfs.KeplerCluster;
