@@ -534,8 +534,10 @@ public final class FastWrites {
     }
 
     private CompletableFuture<Void> addToHistory(Attempt attempt) {
+        RemovalDoubt doubt = new RemovalDoubt(
+                conflicts, attempt.pending().key(), attempt.value(), attempt.former(), mayHideDelete(attempt));
         return histories
-                .deliver(attempt.pending(), attempt.former().isPresent(), reupload)
+                .deliver(doubt, reupload)
                 .thenCompose(added -> remove(attempt.pending()));
     }
 
@@ -618,13 +620,10 @@ public final class FastWrites {
 
     private ChangeFunction.Decision decide(Attempt attempt, Set<VersionId> kept, RegisterValue current) {
         RegisterValue written = attempt.value();
-        boolean mayHideDelete = attempt.former().isPresent()
-                ? membershipCheck.mayHideDelete(attempt.former().getAsLong())
-                : membershipCheck.mayHideDelete(attempt.since(), written);
         FileRules.Verdict verdict = FileRules.decide(
                 histories.writer().stateOf(attempt.pending().key(), current, History.of(current), histories.buckets()),
                 new FileChange.Delivery(
-                        written, isAtOnce(attempt), mayHideDelete, recentOverwrites, kept, attempt.former()));
+                        written, isAtOnce(attempt), mayHideDelete(attempt), recentOverwrites, kept, attempt.former()));
         if (verdict instanceof FileRules.Replacement replacement) {
             return replacement.write();
         } else if (verdict == FileRules.Plain.CONFLICT_FIRST) {
@@ -633,6 +632,12 @@ public final class FastWrites {
         return verdict == FileRules.Plain.UNCHANGED
                 ? new ChangeFunction.Keep()
                 : new ChangeFunction.Refuse("it cannot replace " + current);
+    }
+
+    private boolean mayHideDelete(Attempt attempt) {
+        return attempt.former().isPresent()
+                ? membershipCheck.mayHideDelete(attempt.former().getAsLong())
+                : membershipCheck.mayHideDelete(attempt.since(), attempt.value());
     }
 
     private boolean isAtOnce(Attempt attempt) {

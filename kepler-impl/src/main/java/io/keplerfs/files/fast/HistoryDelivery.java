@@ -21,13 +21,11 @@ public record HistoryDelivery(
                 || History.of(written).provesVersioning();
     }
 
-    /** @param isFormer whether it was written in a former cluster */
-    CompletableFuture<?> deliver(PendingWriteRow pending, boolean isFormer, FastWriteReupload reupload) {
-        RegisterValue written = RegisterValue.decode(pending.value());
-        CompletableFuture<?> safe = History.of(written).provesVersioning()
-                ? bucketChanges.awaitVersioning(pending.key().bucket())
+    CompletableFuture<?> deliver(RemovalDoubt doubt, FastWriteReupload reupload) {
+        CompletableFuture<?> safe = History.of(doubt.written()).provesVersioning()
+                ? bucketChanges.awaitVersioning(doubt.key().bucket())
                 : completedFuture(null);
         return safe.thenCompose(
-                known -> new HistoryMerge(reader, writer, reupload, pending.key(), written).run(isFormer));
+                known -> new HistoryMerge(reader, writer, reupload, doubt).run());
     }
 }

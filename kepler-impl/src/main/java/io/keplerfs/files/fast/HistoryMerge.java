@@ -41,7 +41,7 @@ import java.util.function.Supplier;
 
 /**
  * Adds the versions of one pending write to a key that keeps versions. They come from a former cluster, or from a fast write that was
- * taken before versioning began. Nothing is replaced, and nothing becomes a conflict.
+ * taken before versioning began. Nothing is replaced, and a version becomes a conflict only in a {@link RemovalDoubt}.
  *
  * <p>The newest of them becomes the current version if it was written later than that one. Each side keeps its own order. A few
  * versions are added in each commit, and those that the key has already are left out. So several nodes can merge the same history, and
@@ -57,6 +57,7 @@ final class HistoryMerge {
     private final RegisterReader reader;
     private final HistoryWriter writer;
     private final FastWriteReupload reupload;
+    private final RemovalDoubt doubt;
     private final RegisterKey key;
     private final RegisterValue written;
 
@@ -67,17 +68,17 @@ final class HistoryMerge {
             RegisterReader reader,
             HistoryWriter writer,
             FastWriteReupload reupload,
-            RegisterKey key,
-            RegisterValue written) {
+            RemovalDoubt doubt) {
         this.reader = reader;
         this.writer = writer;
         this.reupload = reupload;
-        this.key = key;
-        this.written = written;
+        this.doubt = doubt;
+        this.key = doubt.key();
+        this.written = doubt.written();
     }
 
-    /** @param isFormer whether it was written in a former cluster */
-    CompletableFuture<?> run(boolean isFormer) {
+    CompletableFuture<?> run() {
+        boolean isFormer = doubt.mergedMillis().isPresent();
         return reader.read(key).thenApply(ReadResult::value).thenCompose(current -> {
             if (isFormer ? hasHistory(current) : knows(current, written.id())) {
                 return completedFuture(null);
@@ -152,10 +153,14 @@ final class HistoryMerge {
         List<StoredVersion> versions =
                 run.stream().map(StoredVersion.class::cast).toList();
         return reader.read(key)
-                .thenApply(found -> new Addition(History.of(found.value()), last, versions, new LinkedHashMap<>()))
-                .thenCompose(addition -> writer.loop
-                        .forEach(versions, version -> prepare(addition, version))
-                        .thenCompose(prepared -> addition.lacking.isEmpty() ? completedFuture(null) : commit(addition)))
+                .thenApply(ReadResult::value)
+                .thenCompose(found -> {
+                    Addition addition = new Addition(History.of(found), last, versions, new LinkedHashMap<>(), doubt);
+                    return writer.loop
+                            .forEach(versions, version -> prepare(addition, version, found))
+                            .thenCompose(
+                                    prepared -> addition.lacking.isEmpty() ? completedFuture(null) : commit(addition));
+                })
                 .thenRun(() ->
                         last = Optional.of(versions.get(versions.size() - 1).id()));
     }
@@ -208,14 +213,20 @@ final class HistoryMerge {
     }
 
     /** Pins the chunks anew, because owners in this cluster may have taken the old upload for dead. */
-    private CompletableFuture<Void> prepare(Addition addition, StoredVersion version) {
+    private CompletableFuture<Void> prepare(Addition addition, StoredVersion version, RegisterValue found) {
         return has(addition.searched, version.id()).thenCompose(isThere -> {
             if (isThere) {
                 return completedFuture(null);
             }
             Manifest manifest = version.manifest().takenOver();
             return (manifest.hasChunks() ? reupload.pinAnew(key, manifest) : completedFuture(manifest))
-                    .thenAccept(pinned -> addition.lacking.put(version.id(), pinned));
+                    .thenCompose(pinned -> {
+                        if (doubt.concerns(version, found)) {
+                            return doubt.keepAsConflict(new StoredVersion(version.id(), false, pinned), found);
+                        }
+                        addition.lacking.put(version.id(), pinned);
+                        return completedFuture(null);
+                    });
         });
     }
 
@@ -292,7 +303,7 @@ final class HistoryMerge {
      * @param lacking the manifests of those that were not found
      */
     private record Addition(
-            History searched, Optional<VersionId> newer, List<StoredVersion> run, Map<VersionId, Manifest> lacking)
+            History searched, Optional<VersionId> newer, List<StoredVersion> run, Map<VersionId, Manifest> lacking, RemovalDoubt doubt)
             implements HistoryEdit {
 
         @Override
@@ -307,6 +318,9 @@ final class HistoryMerge {
             for (StoredVersion version : run) {
                 Manifest manifest = lacking.get(version.id());
                 if (manifest != null && history.find(version.id()).isEmpty()) {
+                    if (doubt.concerns(version, current)) {
+                        throw new UnavailableException("these versions may have been merged and removed meanwhile");
+                    }
                     int at = placeOf(version, before, merged);
                     boolean versioned = version.versioned() || history.hasUnversioned();
                     merged = merged.replace(at, at, List.of(new StoredVersion(version.id(), versioned, manifest)));
