@@ -70,7 +70,7 @@ class CloseTest {
     @Test
     void aStreamThatIsBeingReadEndsWithUnavailable() throws Exception {
         gateways.a()
-                .enqueue(file("x".repeat(100_000))
+                .enqueue(file("x".repeat(1_000_000))
                         .throttleBody(1_000, 1, TimeUnit.HOURS)
                         .build());
         InputStream in = gateways.reports().open("q3");

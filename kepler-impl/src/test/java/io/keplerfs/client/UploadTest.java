@@ -14,11 +14,11 @@ import io.keplerfs.PutOptions;
 import io.keplerfs.UnavailableException;
 import io.keplerfs.values.VersionId;
 import java.io.ByteArrayInputStream;
-import java.io.EOFException;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.SequenceInputStream;
 import java.io.UncheckedIOException;
+import java.nio.file.FileSystemException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -182,8 +182,8 @@ class UploadTest {
         PutOptions options = PutOptions.defaults().withProgress((done, total) -> cut(file));
 
         assertThatThrownBy(() -> gateways.reports().put("q3", file, options))
-                .isInstanceOf(EOFException.class)
-                .hasMessageContaining("had 3145728 bytes");
+                .isInstanceOf(FileSystemException.class)
+                .hasMessageContaining("the file changed while it was sent");
         assertThat(gateways.b().getRequestCount()).isZero();
     }
 
