@@ -14,20 +14,28 @@ import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.Function;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import java.util.zip.Adler32;
 import java.util.zip.CRC32C;
 
 /**
- * Checks a body against the digests that its sender names in {@code Content-MD5} and {@code Content-Digest} (RFC 9530). For one thread
- * at a time.
+ * Checks a body against the digests that its sender names in {@code Content-MD5}, in {@code Content-Digest} and {@code
+ * Repr-Digest} (RFC 9530), and in {@code Digest} (RFC 3230). For one thread at a time.
  *
- * <p>Senders spell a digest in many ways, and each that leaves no doubt is read. An unknown algorithm is ignored, as the RFC allows.
+ * <p>Senders spell a digest in many ways, and each that leaves no doubt is read. A header may offer several algorithms, of
+ * which one must be known. Otherwise its sender would trust a check that nobody has made.
  */
 public final class NamedDigests {
     public static final String MD5_HEADER = "Content-MD5";
     public static final String HEADER = "Content-Digest";
+
+    /** The headers that name their algorithms. */
+    public static final List<String> DICTIONARIES = List.of(HEADER, "Repr-Digest", "Digest");
+
+    public static final List<String> ALL_HEADERS =
+            Stream.concat(Stream.of(MD5_HEADER), DICTIONARIES.stream()).toList();
 
     /** A member of a dictionary ends at a comma that is not in quotes. */
     private static final Pattern MEMBER = Pattern.compile("(?:[^,\"]++|\"[^\"]*+\"?)++");
@@ -50,7 +58,8 @@ public final class NamedDigests {
         }
 
         boolean isCalled(String name) {
-            return Ascii.equalsIgnoreCase(name.replace("-", ""), word.replace("-", ""));
+            return Ascii.equalsIgnoreCase(name.replace("-", ""), word.replace("-", ""))
+                    || (this == ADLER && Ascii.equalsIgnoreCase(name, "adler32"));
         }
 
         RunningHash start() {
@@ -68,24 +77,42 @@ public final class NamedDigests {
     private final Map<Algorithm, RunningHash> running = new EnumMap<>(Algorithm.class);
 
     /**
-     * Takes all lines of the two headers.
+     * @param headers gives all lines of a header
      *
-     * @throws IllegalArgumentException if a value cannot be a digest of its algorithm, so that no body could match
+     * @throws IllegalArgumentException if a value cannot be a digest of its algorithm, so that no body could match, or if a
+     *     header has no digest that can be checked
      */
-    public NamedDigests(List<String> contentMd5, List<String> contentDigest) {
-        for (String line : contentMd5) {
+    public NamedDigests(Function<String, List<String>> headers) {
+        for (String line : headers.apply(MD5_HEADER)) {
             Stream.of(line.split(",")).forEach(value -> add(MD5_HEADER, Algorithm.MD5, value));
         }
-        for (String line : contentDigest) {
-            MEMBER.matcher(line).results().forEach(member -> addMember(member.group()));
+        DICTIONARIES.forEach(header -> addDictionary(header, headers.apply(header)));
+    }
+
+    /** The value of {@link #HEADER} for a body. */
+    public static String crc32cOf(byte[] body) {
+        RunningHash crc = Algorithm.CRC32C.start();
+        crc.update(ByteBuffer.wrap(body));
+        return Algorithm.CRC32C.word + "=:" + Base64.getEncoder().encodeToString(crc.finish()) + ":";
+    }
+
+    private void addDictionary(String header, List<String> lines) {
+        int before = claims.size();
+        for (String line : lines) {
+            MEMBER.matcher(line).results().forEach(member -> addMember(header, member.group()));
+        }
+        if (claims.size() == before && !lines.stream().allMatch(String::isBlank)) {
+            throw new IllegalArgumentException(header + " is '" + Excerpt.of(String.join(", ", lines))
+                    + "', which has no digest that can be checked. Use one of "
+                    + Stream.of(Algorithm.values()).map(known -> known.word).toList());
         }
     }
 
-    private void addMember(String member) {
+    private void addMember(String header, String member) {
         String[] nameAndValue = member.split(";", 2)[0].split("=", 2);
         for (Algorithm algorithm : Algorithm.values()) {
             if (nameAndValue.length == 2 && algorithm.isCalled(nameAndValue[0].strip())) {
-                add(HEADER, algorithm, nameAndValue[1]);
+                add(header, algorithm, nameAndValue[1]);
             }
         }
     }

@@ -1,6 +1,7 @@
 package io.keplerfs.gateway.web;
 
 import io.keplerfs.base.async.OutOfMemory;
+import io.keplerfs.base.wire.NamedDigests;
 import io.keplerfs.gateway.web.message.BodyReceiver;
 import io.keplerfs.gateway.web.message.GatewayLimits;
 import io.keplerfs.gateway.web.message.Problem;
@@ -19,6 +20,7 @@ import io.netty.handler.codec.DecoderResult;
 import io.netty.handler.codec.http.DefaultFullHttpResponse;
 import io.netty.handler.codec.http.EmptyHttpHeaders;
 import io.netty.handler.codec.http.HttpContent;
+import io.netty.handler.codec.http.HttpHeaders;
 import io.netty.handler.codec.http.HttpRequest;
 import io.netty.handler.codec.http.HttpResponse;
 import io.netty.handler.codec.http.HttpResponseStatus;
@@ -323,6 +325,12 @@ public final class HttpConnection extends ChannelInboundHandlerAdapter {
                     + RequestText.printable(String.valueOf(decoded.cause().getMessage()))));
             return;
         }
+        if (content instanceof LastHttpContent last && hasDigest(last.trailingHeaders())) {
+            refuseBody(Problem.invalid(
+                    "a digest in a trailer cannot be checked. Nothing was changed. Send it as a header"));
+            return;
+        }
+
         pace.received(content.content().readableBytes(), server.nanoTime());
         waitForNode();
         try {
@@ -338,6 +346,10 @@ public final class HttpConnection extends ChannelInboundHandlerAdapter {
         } else if (++piecesInTurn == PIECES_PER_TURN) {
             resumeAfterOthers();
         }
+    }
+
+    private static boolean hasDigest(HttpHeaders trailers) {
+        return !trailers.isEmpty() && NamedDigests.ALL_HEADERS.stream().anyMatch(trailers::contains);
     }
 
     private void refuseBody(Problem problem) {

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException
 
 import java.nio.ByteBuffer;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -17,7 +18,12 @@ class NamedDigestsTest {
     private static final String MD5 = "XUFAKrxLKna5cZ2REBfFkg==";
 
     private static NamedDigests named(String line) {
-        return new NamedDigests(List.of(), List.of(line));
+        return digests(List.of(), List.of(line));
+    }
+
+    private static NamedDigests digests(List<String> md5, List<String> contentDigest) {
+        return new NamedDigests(name ->
+                Map.of("Content-MD5", md5, "Content-Digest", contentDigest).getOrDefault(name, List.of()));
     }
 
     private static Optional<String> check(NamedDigests digests, String body) {
@@ -41,7 +47,8 @@ class NamedDigestsTest {
                 "sha=:qvTGHdzF6KLavt4PO0gs2a6pQ00=:",
                 "md5=:" + MD5 + ":",
                 "crc32c=:mnG7TA==:",
-                "adler=:BiwCFQ==:"
+                "adler=:BiwCFQ==:",
+                "ADLER32=062c0215"
             })
     void eachSpellingIsChecked(String line) {
         assertThat(check(named(line), "hello")).isEmpty();
@@ -58,8 +65,8 @@ class NamedDigestsTest {
                 "NWQ0MTQwMmFiYzRiMmE3NmI5NzE5ZDkxMTAxN2M1OTI="
             })
     void eachSpellingOfContentMd5IsChecked(String line) {
-        assertThat(check(new NamedDigests(List.of(line), List.of()), "hello")).isEmpty();
-        assertThat(check(new NamedDigests(List.of(line), List.of()), "jello").orElseThrow())
+        assertThat(check(digests(List.of(line), List.of()), "hello")).isEmpty();
+        assertThat(check(digests(List.of(line), List.of()), "jello").orElseThrow())
                 .contains("Content-MD5 names " + MD5);
     }
 
@@ -69,16 +76,24 @@ class NamedDigestsTest {
         String zeros = "A".repeat(22) + "==";
 
         assertThat(check(named(right + ", md5=:" + zeros + ":"), "hello")).isPresent();
-        assertThat(check(new NamedDigests(List.of(), List.of("md5=" + zeros, "md5=" + MD5)), "hello"))
+        assertThat(check(digests(List.of(), List.of("md5=" + zeros, "md5=" + MD5)), "hello"))
                 .isPresent();
-        assertThat(check(new NamedDigests(List.of(zeros), List.of(right)), "hello"))
-                .isPresent();
+        assertThat(check(digests(List.of(zeros), List.of(right)), "hello")).isPresent();
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"", ",", "sha-256", "sha-256=::", "sha-384=:AAAA:", "unixsum=30637", "\"", "=", ";"})
-    void whatNamesNoKnownDigestIsIgnored(String line) {
-        assertThat(new NamedDigests(List.of(""), List.of(line)).isEmpty()).isTrue();
+    @ValueSource(strings = {",", "sha-256", "sha-256=::", "sha-384=:AAAA:", "unixsum=30637", "\"", "=", ";"})
+    void aHeaderWithoutADigestThatCanBeCheckedIsRefused(String line) {
+        for (String header : NamedDigests.DICTIONARIES) {
+            assertThatIllegalArgumentException()
+                    .isThrownBy(() -> new NamedDigests(name -> name.equals(header) ? List.of(line) : List.of()))
+                    .withMessageStartingWith(header + " is ");
+        }
+    }
+
+    @Test
+    void anEmptyHeaderNamesNothing() {
+        assertThat(new NamedDigests(name -> List.of("")).isEmpty()).isTrue();
     }
 
     @ParameterizedTest

@@ -270,7 +270,7 @@ class WaysInTest {
             return "–";
         }
         for (BucketSettings settings : List.of(PLAIN, PLAIN.withEncryption())) {
-            for (String header : List.of("Content-MD5", "Content-Digest")) {
+            for (String header : List.of("Content-MD5", "Content-Digest", "Repr-Digest", "Digest")) {
                 Bucket bucket = newBucket(settings);
                 bucket.put(KEY, OLD);
                 try {

@@ -10,15 +10,13 @@ import io.netty.buffer.ByteBuf;
 import io.netty.handler.codec.http.HttpResponseStatus;
 import java.io.IOException;
 
-/** Lets the body of a put end only if it has the digests that the request names. Runs on the event loop. */
+/** Lets a body end only if it has the digests that the request names. Runs on the event loop. */
 record DigestCheck(Exchange exchange, NamedDigests digests, BodyReceiver put) implements BodyReceiver {
     static Route.Handler around(Route.Handler handler) {
         return (exchange, target) -> {
             NamedDigests digests;
             try {
-                digests = new NamedDigests(
-                        exchange.headers().getAll(NamedDigests.MD5_HEADER),
-                        exchange.headers().getAll(NamedDigests.HEADER));
+                digests = new NamedDigests(exchange.headers()::getAll);
             } catch (IllegalArgumentException malformed) {
                 throw RefusedRequestException.invalid(String.valueOf(malformed.getMessage()));
             }
@@ -38,8 +36,12 @@ record DigestCheck(Exchange exchange, NamedDigests digests, BodyReceiver put) im
         digests.mismatch().ifPresentOrElse(this::refuse, put::end);
     }
 
+    static Problem badDigest(String detail) {
+        return new Problem(HttpResponseStatus.BAD_REQUEST, "bad-digest", "Bad digest", detail);
+    }
+
     private void refuse(String mismatch) {
-        exchange.refuse(new Problem(HttpResponseStatus.BAD_REQUEST, "bad-digest", "Bad digest", mismatch));
+        exchange.refuse(badDigest(mismatch));
         put.fail(new IOException(mismatch));
     }
 

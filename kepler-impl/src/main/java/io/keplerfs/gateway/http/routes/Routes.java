@@ -208,14 +208,15 @@ public final class Routes {
 
     /** A short object that says everything, so the call takes no query parameters. */
     private static Route.Handler json(JsonHandler handler) {
-        return (exchange, target) -> {
+        return DigestCheck.around((exchange, target) -> {
             target.query().allowOnly();
             return JsonBody.receive(exchange, body -> handler.serve(exchange, target, body));
-        };
+        });
     }
 
     /** An object that may have long lists, or be left out. */
     private static Route.Handler longJson(JsonHandler handler) {
-        return (exchange, target) -> JsonBody.receiveLists(exchange, body -> handler.serve(exchange, target, body));
+        return DigestCheck.around(
+                (exchange, target) -> JsonBody.receiveLists(exchange, body -> handler.serve(exchange, target, body)));
     }
 }

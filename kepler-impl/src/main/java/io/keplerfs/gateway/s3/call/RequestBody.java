@@ -33,7 +33,7 @@ public final class RequestBody {
     public VerifiedBody verified() {
         if (verified == null) {
             verified = VerifiedBody.of(
-                    call.request(), call.requester(), call.operation().body() == Operation.Body.CONTENT);
+                    call.request(), call.requester(), call.operation().body() != Operation.Body.NONE);
         }
         return verified;
     }

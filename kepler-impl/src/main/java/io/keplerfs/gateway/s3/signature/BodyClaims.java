@@ -1,5 +1,6 @@
 package io.keplerfs.gateway.s3.signature;
 
+import com.google.common.collect.Maps;
 import com.google.common.primitives.Longs;
 import io.keplerfs.base.wire.NamedDigests;
 import io.keplerfs.gateway.s3.checksum.Checksum;
@@ -8,6 +9,7 @@ import io.keplerfs.gateway.s3.protocol.S3Error;
 import io.keplerfs.gateway.s3.protocol.S3Exception;
 import io.keplerfs.gateway.s3.protocol.S3Request;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
@@ -20,7 +22,7 @@ import java.util.regex.Pattern;
  * @param payload value of {@code x-amz-content-sha256}: a hash, or how the body is framed
  * @param size of the content without its framing
  * @param md5 base64
- * @param digests the lines of {@code Content-Digest}, if the body is the content of an object or a part
+ * @param digests the lines of {@code Content-Digest} and its siblings by header, if the operation takes a body
  * @param algorithm of the checksum that the client wants to be stored
  * @param checksum its value, if that comes in a header
  * @param hasTrailer whether its value comes after the content
@@ -29,7 +31,7 @@ record BodyClaims(
         String payload,
         OptionalLong size,
         Optional<String> md5,
-        List<String> digests,
+        Map<String, List<String>> digests,
         Optional<ChecksumAlgorithm> algorithm,
         Optional<String> checksum,
         boolean hasTrailer) {
@@ -59,7 +61,7 @@ record BodyClaims(
         }
     }
 
-    static BodyClaims of(S3Request request, boolean isContent) {
+    static BodyClaims of(S3Request request, boolean takesBody) {
         String payload = single(request, PAYLOAD_HEADER).orElse(UNSIGNED);
         // At the completion of an upload, a checksum in the head is that of the object.
         boolean isCompletion = request.method().equals("POST") && request.hasParameter("uploadId");
@@ -81,7 +83,7 @@ record BodyClaims(
                 payload,
                 size(request, CHUNKED.contains(payload)),
                 single(request, NamedDigests.MD5_HEADER),
-                isContent ? request.headers().getAll(NamedDigests.HEADER) : List.of(),
+                takesBody ? Maps.toMap(NamedDigests.DICTIONARIES, request.headers()::getAll) : Map.of(),
                 isCompletion ? sent : algorithm(request, sent),
                 inHead.map(Checksum::value),
                 inTrailer.isPresent());
@@ -123,7 +125,7 @@ record BodyClaims(
     /** Begins a check of the {@link #digests}. */
     NamedDigests checkOfDigests() {
         try {
-            return new NamedDigests(List.of(), digests);
+            return new NamedDigests(header -> digests.getOrDefault(header, List.of()));
         } catch (IllegalArgumentException malformed) {
             throw new S3Exception(S3Error.INVALID_DIGEST, String.valueOf(malformed.getMessage()), malformed);
         }

@@ -31,7 +31,9 @@ public record PostForm(Map<String, String> fields) {
             "content-language",
             "content-md5",
             "content-type",
-            "expires");
+            "digest",
+            "expires",
+            "repr-digest");
 
     /** These describe how a request is signed or framed, so they mean nothing for the file of a form. */
     private static final Set<String> NO_HEADERS = Set.of(

@@ -66,10 +66,10 @@ public final class VerifiedBody {
     /**
      * The body of a request.
      *
-     * @param isContent false for a document, or for the empty body of a copy
+     * @param takesBody false for an operation without one, such as a copy
      */
-    public static VerifiedBody of(S3Request request, Requester sender, boolean isContent) {
-        return new VerifiedBody(BodyClaims.of(request, isContent), sender);
+    public static VerifiedBody of(S3Request request, Requester sender, boolean takesBody) {
+        return new VerifiedBody(BodyClaims.of(request, takesBody), sender);
     }
 
     private void compute(ChecksumAlgorithm one) {
@@ -215,7 +215,8 @@ public final class VerifiedBody {
         Optional<String> announced =
                 claims.algorithm().filter(any -> claims.hasTrailer()).map(ChecksumAlgorithm::header);
         for (String name : chunks == null ? Set.<String>of() : chunks.trailers().keySet()) {
-            if ((name.startsWith(Checksum.PREFIX) || name.equals("content-md5"))
+            if ((name.startsWith(Checksum.PREFIX)
+                            || NamedDigests.ALL_HEADERS.stream().anyMatch(name::equalsIgnoreCase))
                     && !announced.equals(Optional.of(name))) {
                 throw S3Error.MALFORMED_TRAILER.because(
                         "the body has the trailer " + name + ", which x-amz-trailer does not announce");

@@ -25,6 +25,7 @@ import java.util.Base64;
 import java.util.BitSet;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
@@ -100,7 +101,8 @@ public final class HeaderFuzz {
     }
 
     private static boolean passes(List<String> md5, List<String> digests) {
-        NamedDigests named = new NamedDigests(md5, digests);
+        NamedDigests named = new NamedDigests(
+                name -> Map.of("Content-MD5", md5, "Content-Digest", digests).getOrDefault(name, List.of()));
         named.update(UTF_8.encode(BODY));
         return named.mismatch().isEmpty();
     }
