@@ -32,7 +32,7 @@ final class ConnectionInitializer extends ChannelInitializer<SocketChannel> {
             channel.pipeline().addLast(steps, https, https.contentMeter());
         });
         // HttpServerCodec would pair each response with the oldest request, and a 100 Continue makes it lose count.
-        channel.pipeline().addLast(connection.decoder(), new HttpResponseEncoder(), connection);
+        channel.pipeline().addLast(connection.decoder(), new HttpResponseEncoder(), new ResponseFramer(), connection);
     }
 
     /** Lets the connection choose the size of each network read. */

@@ -6,6 +6,7 @@ import io.netty.util.AbstractReferenceCounted;
 import java.io.IOException;
 import java.nio.channels.WritableByteChannel;
 import java.util.function.IntConsumer;
+import java.util.function.UnaryOperator;
 
 /**
  * A piece of a body that the event loop writes to the socket straight from the memory of a {@link LendingStream}. If the client is so
@@ -14,6 +15,7 @@ import java.util.function.IntConsumer;
 final class LentPiece extends AbstractReferenceCounted implements FileRegion {
     private final LendingStream source;
     private IntConsumer meter = bytes -> {};
+    private UnaryOperator<WritableByteChannel> framing = UnaryOperator.identity();
     private int count;
     private int transferred;
 
@@ -27,9 +29,14 @@ final class LentPiece extends AbstractReferenceCounted implements FileRegion {
         meter = sentBytes;
     }
 
+    /** Lets the bytes pass a channel that is put around the socket. */
+    void passThrough(UnaryOperator<WritableByteChannel> frames) {
+        framing = frames;
+    }
+
     @Override
     public long transferTo(WritableByteChannel socket, long position) throws IOException {
-        int written = source.writeTo(socket, count - transferred);
+        int written = source.writeTo(framing.apply(socket), count - transferred);
         if (written < 0) {
             count = transferred;
             return 0;

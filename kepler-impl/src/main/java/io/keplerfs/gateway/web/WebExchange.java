@@ -2,6 +2,7 @@ package io.keplerfs.gateway.web;
 
 import io.keplerfs.FileSnapshot;
 import io.keplerfs.base.async.OutOfMemory;
+import io.keplerfs.base.wire.Frames;
 import io.keplerfs.base.wire.HeldContent;
 import io.keplerfs.gateway.web.message.BodyPipe;
 import io.keplerfs.gateway.web.message.BodyReceiver;
@@ -218,9 +219,7 @@ public abstract class WebExchange {
         boolean hasLength = reply.contentLength() != Reply.ENDLESS;
         keptAlive = hasLength && requestEnded && !server.isClosing() && HttpUtil.isKeepAlive(request);
         reply.headers().set(HttpHeaderNames.DATE, server.date());
-        if (hasLength
-                && reply.status().code() != HttpResponseStatus.NO_CONTENT.code()
-                && reply.status().code() != HttpResponseStatus.NOT_MODIFIED.code()) {
+        if (hasLength && allowsBody(reply.status())) {
             reply.headers().set(HttpHeaderNames.CONTENT_LENGTH, reply.contentLength());
         }
         if (!keptAlive) {
@@ -229,7 +228,27 @@ public abstract class WebExchange {
             reply.headers().set(HttpHeaderNames.CONNECTION, HttpHeaderValues.KEEP_ALIVE);
         }
         addHeaders(reply.headers());
+        addFrames(reply);
         return new DefaultHttpResponse(HttpVersion.HTTP_1_1, reply.status(), reply.headers());
+    }
+
+    /** The checksum with which the client wants the response in {@link Frames}. */
+    protected Optional<Frames.Check> frames() {
+        return Optional.empty();
+    }
+
+    private void addFrames(Reply reply) {
+        frames().ifPresent(check -> {
+            reply.headers().set(Frames.HEADER, check.word);
+            if (!isHead() && allowsBody(reply.status())) {
+                ResponseFramer.announce(reply.headers());
+            }
+        });
+    }
+
+    private static boolean allowsBody(HttpResponseStatus status) {
+        return status.code() != HttpResponseStatus.NO_CONTENT.code()
+                && status.code() != HttpResponseStatus.NOT_MODIFIED.code();
     }
 
     /** Sends the response at once. If a part of the body is unread, the connection closes after it. */

@@ -11,8 +11,10 @@ import io.keplerfs.gateway.web.ConnectionBudget;
 import io.keplerfs.gateway.web.HttpConnection;
 import io.keplerfs.gateway.web.message.RefusedRequestException;
 import io.keplerfs.gateway.web.message.Reply;
+import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import io.netty.handler.codec.http.DefaultHttpContent;
+import io.netty.handler.codec.http.DefaultLastHttpContent;
 import io.netty.handler.codec.http.HttpResponseStatus;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -88,7 +90,10 @@ final class PagedAnswer<P> {
         String before = isFirst ? json.substring(0, open) : hasEntries && !entries.isEmpty() ? "," : "";
         hasEntries |= !entries.isEmpty();
         byte[] bytes = (before + entries + (after.isEmpty() ? "]}\n" : "")).getBytes(UTF_8);
-        var written = connection.context().writeAndFlush(new DefaultHttpContent(Unpooled.wrappedBuffer(bytes)));
+        ByteBuf part = Unpooled.wrappedBuffer(bytes);
+        var written = connection
+                .context()
+                .writeAndFlush(after.isEmpty() ? new DefaultLastHttpContent(part) : new DefaultHttpContent(part));
         connection.awaitClient(() -> !written.isDone());
         written.addListener(done -> {
             if (done.isSuccess() && after.isPresent()) {
