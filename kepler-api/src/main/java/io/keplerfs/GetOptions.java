@@ -94,7 +94,10 @@ public final class GetOptions {
         return consistency;
     }
 
-    /** True if the SHA-256 of every chunk or small file is checked before its bytes are returned. Otherwise its CRC is. */
+    /**
+     * True if the SHA-256 of every chunk or small file is checked before its bytes are returned. Otherwise its CRC is. A remote client
+     * checks the bytes that it receives from the node in the same way.
+     */
     public boolean verifySha256() {
         return verifySha256;
     }

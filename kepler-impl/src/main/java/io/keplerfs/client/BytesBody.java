@@ -15,6 +15,15 @@ final class BytesBody extends UploadBody {
         this.progress = progress;
     }
 
+    byte[] array() {
+        return content;
+    }
+
+    @Override
+    boolean isStreamed() {
+        return false;
+    }
+
     @Override
     public long contentLength() {
         return content.length;

@@ -58,6 +58,7 @@ final class Connections implements AutoCloseable {
 
     private final OkHttpClient client;
     private final GatewayClock clock;
+    private final BodyChecks checks;
 
     /** Calls with an open response. Weak references, so that forgotten streams are garbage collected. */
     private final Set<Attempt> reading = Collections.synchronizedSet(Collections.newSetFromMap(new WeakHashMap<>()));
@@ -75,6 +76,7 @@ final class Connections implements AutoCloseable {
 
     Connections(GatewayClock clock, OkHttpClient.Builder builder) {
         this.clock = clock;
+        checks = new BodyChecks(clock::nanoTime);
         client = builder.connectionPool(new ConnectionPool(MAX_IDLE, IDLE_TIMEOUT.toSeconds(), TimeUnit.SECONDS))
                 .protocols(List.of(Protocol.HTTP_1_1))
                 .retryOnConnectionFailure(false)
@@ -84,6 +86,7 @@ final class Connections implements AutoCloseable {
                 .connectTimeout(CONNECT_TIMEOUT)
                 .authenticator((route, refusal) -> withAdminKey(refusal))
                 .addInterceptor(this::begin)
+                .addInterceptor(checks)
                 .addNetworkInterceptor(Connections::connected)
                 .build();
     }
@@ -118,6 +121,10 @@ final class Connections implements AutoCloseable {
     /** What the last successful response has offered. */
     GatewayFeatures features() {
         return features;
+    }
+
+    boolean hasMetOlderGateway() {
+        return checks.hasMetOlderGateway();
     }
 
     /** A live set, to which callers add. */

@@ -29,7 +29,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>The call tries the next gateway if nothing was changed (no connection, 503 or 507 of a gateway) or if the request is repeatable, as long as
  * its body can be sent again. Each gateway is tried once. If an open connection broke, it is tried once more, because the
- * connection may have been an old one. So is a gateway whose 503 has {@code Retry-After: 0}.
+ * connection may have been an old one. So is a gateway whose 503 has {@code Retry-After: 0}, and one whose request or response
+ * was damaged on its way.
  *
  * <p>All attempts share one deadline, with two exceptions. Each attempt at a long upload has the whole timeout. And a gateway that stays
  * silent, or accepts no connection, may use up the timeout before it is known to have failed, so the next one gets it anew.
@@ -201,7 +202,12 @@ final class FailoverCall<T> {
     private void refused(Attempt attempt, Response response) throws KeplerException {
         ProblemResponse problem = ProblemResponse.read(response);
         KeplerException refusal = problem.toException(request, attempt.gateway(), response);
-        if (response.code() == UNAVAILABLE) {
+        if (problem.wasDamaged()) {
+            selector.failed(attempt.gateway(), "a request was damaged on its way");
+            if (triedTwice.add(attempt.gateway())) {
+                candidates.addLast(attempt.gateway());
+            }
+        } else if (response.code() == UNAVAILABLE) {
             selector.failed(attempt.gateway(), "status 503");
             if ("0".equals(response.header(Connections.RETRY_AFTER)) && triedTwice.add(attempt.gateway())) {
                 candidates.addLast(attempt.gateway());
@@ -220,6 +226,7 @@ final class FailoverCall<T> {
                 && (response.code() == UNAVAILABLE
                         || response.code() == NO_SPACE
                         || problem.lacksRoute()
+                        || problem.wasDamaged()
                         || request.write().isEmpty());
         moveOnOrThrow(refusal, true, anotherMaySucceed && request.canSendAgain());
     }

@@ -8,6 +8,9 @@ import okhttp3.Response;
 
 /** Estimates the time of the cluster from the answers of all gateways. Version ids are made from it. Thread-safe. */
 final class GatewayClock {
+    /** Every response of a gateway has this header. */
+    static final String HEADER = "X-Kepler-Time";
+
     private static final long NOT_KNOWN = Long.MIN_VALUE;
 
     private final LongSupplier nanoClock;
@@ -24,7 +27,7 @@ final class GatewayClock {
      * knows no cluster yet. The latest time counts, because an answer of a node that was paused is old when it arrives.
      */
     void learn(Response response) {
-        String time = response.header("X-Kepler-Time", "");
+        String time = response.header(HEADER, "");
         if (response.isSuccessful() && time.matches("\\d{1,14}")) {
             millisAtZero.accumulateAndGet(Long.parseLong(time) - elapsedMillis(), Math::max);
         }

@@ -106,6 +106,11 @@ record ProblemResponse(boolean fromGateway, String type, String detail) {
         return type.equals("no-such-route");
     }
 
+    /** Whether the body of the request was damaged on its way. Nothing was changed then. */
+    boolean wasDamaged() {
+        return type.equals("bad-digest");
+    }
+
     private String text(GatewayRequest request, int status) {
         if (lacksRoute()) {
             return request.what()
@@ -133,6 +138,8 @@ record ProblemResponse(boolean fromGateway, String type, String detail) {
     private KeplerException outcome(GatewayRequest request, Response response, String message) {
         if (type.equals(S3_PORT)) {
             return new InvalidRequestException(message);
+        } else if (wasDamaged()) {
+            return new UnavailableException(message);
         } else if (lacksRoute()) {
             return otherError(request, response, message);
         }

@@ -14,6 +14,7 @@ import io.keplerfs.PutOptions;
 import io.keplerfs.admin.Mirrors;
 import io.keplerfs.admin.Quota;
 import io.keplerfs.base.wire.BytesHeader;
+import io.keplerfs.base.wire.Frames;
 import io.keplerfs.base.wire.InheritHeader;
 import io.keplerfs.base.wire.PercentEncoding;
 import io.keplerfs.inner.KeyCheck;
@@ -69,7 +70,8 @@ final class RequestFactory {
      */
     RequestFactory(Credentials credentials, GatewayClock clock, RandomGenerator random) {
         // Without this header, OkHttp would unpack a file with Content-Encoding, and hide its length.
-        Headers.Builder headers = new Headers.Builder().add("Accept-Encoding", "identity");
+        Headers.Builder headers =
+                new Headers.Builder().add("Accept-Encoding", "identity").add(Frames.HEADER, Frames.Check.CRC_32C.word);
         if (!credentials.bearerToken().isEmpty()) {
 
             headers.add("Authorization", "Bearer " + credentials.bearerToken());
@@ -318,17 +320,27 @@ final class RequestFactory {
     /** A request with content, and with the options of a put. */
     GatewayRequest upload(String method, String name, Supplier<HttpUrl> target, UploadBody content, PutOptions options)
             throws InvalidRequestException {
-        return BodyWithNotes.isNeeded(options)
-                ? store(
-                        method,
-                        name,
-                        () -> target.get()
-                                .newBuilder()
-                                .addQueryParameter("notes", "after-content")
-                                .build(),
-                        new BodyWithNotes(content, options),
-                        options)
+        return BodyWithNotes.isNeeded(options) || content.isStreamed()
+                ? store(method, name, withNotes(target, "after-content"), new BodyWithNotes(content, options), options)
                 : store(method, name, target, content, options);
+    }
+
+    /**
+     * A PUT of a part from a stream, without notes. After {@code notes=after-content}, a gateway of the last release would not give the
+     * part its hash as its tag.
+     *
+     * @param withCrc such a gateway refuses the request if this is true
+     */
+    GatewayRequest streamedPart(
+            String name, Supplier<HttpUrl> target, UploadBody content, PutOptions options, boolean withCrc)
+            throws InvalidRequestException {
+        return withCrc
+                ? store("PUT", name, withNotes(target, "none"), new BodyWithNotes(content, options), options)
+                : store("PUT", name, target, content, options);
+    }
+
+    private static Supplier<HttpUrl> withNotes(Supplier<HttpUrl> target, String where) {
+        return () -> target.get().newBuilder().addQueryParameter("notes", where).build();
     }
 
     /** A POST of JSON with the options of a put. Their notes are added to the JSON. */
@@ -449,10 +461,13 @@ final class RequestFactory {
     /** A read of the file at this URL. */
     Request.Builder content(HttpUrl file, GetOptions options) {
         HttpUrl.Builder url = file.newBuilder();
+        Headers.Builder headers =
+                headers(options.timeout()).add(BytesHeader.NAME, BytesHeader.of(options.storedBytes()));
         if (options.verifySha256()) {
             parameter(url, "verify", "sha256");
+            headers.set(Frames.HEADER, Frames.Check.SHA_256.word);
         }
-        return request(url, headers(options.timeout()).add(BytesHeader.NAME, BytesHeader.of(options.storedBytes())));
+        return request(url, headers);
     }
 
     GatewayRequest read(String what, HttpUrl url) {

@@ -38,6 +38,11 @@ abstract class UploadBody extends RequestBody {
         return length >= 0 && length <= SLICE_BYTES;
     }
 
+    /** Whether the content is read only while it is sent, so that its checksum must follow it. */
+    boolean isStreamed() {
+        return !isShort(contentLength());
+    }
+
     final boolean mayBeLarge() {
         long length = content().contentLength();
         return length < 0 || length >= LARGE_BYTES;

@@ -29,6 +29,7 @@ import mockwebserver3.MockResponse;
 import mockwebserver3.MockWebServer;
 import mockwebserver3.RecordedRequest;
 import mockwebserver3.SocketEffect;
+import okio.Buffer;
 import org.assertj.core.api.InstanceOfAssertFactories;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -63,7 +64,7 @@ class UploadTest {
         assertThat(put.getHeaders().get("Expect")).isEqualTo("100-continue");
         assertThat(put.getHeaders().get("Transfer-Encoding")).isEqualTo("chunked");
         assertThat(put.getHeaders().get("Content-Length")).isNull();
-        assertThat(put.getBody().toByteArray()).isEqualTo(big);
+        assertThat(contentOf(put)).isEqualTo(big);
         assertThat(progress).hasSize(48).startsWith("65536/-1").endsWith("3145728/-1");
     }
 
@@ -73,7 +74,7 @@ class UploadTest {
 
         gateways.reports().put("q3", InputStream.nullInputStream());
 
-        assertThat(request(gateways.a()).getBodySize()).isZero();
+        assertThat(contentOf(request(gateways.a()))).isEmpty();
     }
 
     @Test
@@ -86,7 +87,7 @@ class UploadTest {
 
         gateways.reports().put("q3", new ByteArrayInputStream(big));
 
-        assertThat(request(gateways.b()).getBody().toByteArray()).isEqualTo(big);
+        assertThat(contentOf(request(gateways.b()))).isEqualTo(big);
     }
 
     @Test
@@ -169,9 +170,9 @@ class UploadTest {
                 .put("q3", file, PutOptions.defaults().withProgress((done, total) -> progress.add(done + "/" + total)));
 
         RecordedRequest put = request(gateways.b());
-        assertThat(put.getHeaders().get("Content-Length")).isEqualTo("3145728");
+        assertThat(put.getHeaders().get("Content-Length")).isEqualTo(Long.toString(put.getBodySize()));
         assertThat(put.getHeaders().get("Transfer-Encoding")).isNull();
-        assertThat(put.getBody().toByteArray()).isEqualTo(big);
+        assertThat(contentOf(put)).isEqualTo(big);
         assertThat(progress).doesNotHaveDuplicates().startsWith("65536/3145728").endsWith("3145728/3145728");
     }
 
@@ -269,6 +270,17 @@ class UploadTest {
                     .isSameAs(own);
         }
         await().until(() -> gateways.connections.open() == gateways.connections.idle());
+    }
+
+    /** The content in the pieces of a streamed body. */
+    static byte[] contentOf(RecordedRequest put) throws IOException {
+        assertThat(put.getUrl().queryParameter("notes")).isEqualTo("after-content");
+        Buffer body = new Buffer().write(put.getBody());
+        Buffer content = new Buffer();
+        for (int length = body.readInt(); length > 0; length = body.readInt()) {
+            content.write(body, length);
+        }
+        return content.readByteArray();
     }
 
     private static InputStream throwing(IOException failure) {

@@ -7,8 +7,13 @@ import static org.awaitility.Awaitility.await;
 import io.keplerfs.Bucket;
 import io.keplerfs.FileInfo;
 import io.keplerfs.KeplerCluster;
+import io.keplerfs.PartInfo;
+import io.keplerfs.PartUpload;
+import io.keplerfs.PutOptions;
+import java.io.ByteArrayInputStream;
 import java.io.File;
 import java.io.IOException;
+import java.io.InputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -16,8 +21,10 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -86,6 +93,33 @@ class MixedClientsIT {
                 assertThat(cluster.bucket("secret").get("out/small"))
                         .asString(UTF_8)
                         .isEqualTo("small");
+            }
+        }
+    }
+
+    /** A stream ends with a CRC that the last release does not know. */
+    @Test
+    @Timeout(value = 10, unit = TimeUnit.MINUTES)
+    void anOldNodeStoresStreamsWithoutTheirTrailers() throws Exception {
+        String text = "large".repeat(100_000);
+        Supplier<InputStream> stream = () -> new ByteArrayInputStream(text.getBytes(UTF_8));
+        try (Daemons nodes = Daemons.prepare(home, 1, Map.of())) {
+            ReleasedJar.last().install(nodes.a());
+            nodes.startAll();
+            try (KeplerCluster cluster = nodes.a().connect();
+                    KeplerCluster unaware = nodes.a().connect()) {
+                Bucket bucket = cluster.createBucket("streams");
+                bucket.put("log", stream.get());
+                bucket.append("log", stream.get(), PutOptions.defaults());
+                PartUpload upload = bucket.beginParts("parts", PutOptions.defaults());
+                PartInfo part = unaware.bucket("streams")
+                        .partUploads()
+                        .get("parts", upload.id())
+                        .put(1, stream.get(), PutOptions.defaults());
+
+                assertThat(bucket.get("log")).asString(UTF_8).isEqualTo(text + text);
+                assertThat(part.tag())
+                        .isEqualTo(upload.put(2, text.getBytes(UTF_8)).tag());
             }
         }
     }
