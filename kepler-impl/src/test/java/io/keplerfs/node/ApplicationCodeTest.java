@@ -402,6 +402,7 @@ class ApplicationCodeTest {
         values.put(Notes.class, Notes.NONE);
         values.put(ExpiryRule.class, ExpiryRule.files("", Duration.ofDays(1)));
         values.put(Instant.class, Instant.EPOCH);
+        values.put(UUID.class, new UUID(1, 2));
         values.put(
                 FileInfo.class,
                 new FileInfo(

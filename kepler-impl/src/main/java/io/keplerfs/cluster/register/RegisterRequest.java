@@ -34,7 +34,7 @@ import java.util.Optional;
  * </pre>
  *
  * <p>An accept without flags has a whole value, which counts only on the base if there is one. The flags are 1 for "only on the base", 2 for
- * "the value is whole, and no delta against the base", and four times the ordinal of its {@link SpaceUse}.
+ * "the value is whole, and no delta against the base", and four times the code of its {@link SpaceUse}.
  *
  * <p>A bulk request has at most 512 registers. STAMPED has at most 64 prefixes, with 2 KiB together.
  */

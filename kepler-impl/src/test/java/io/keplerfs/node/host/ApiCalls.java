@@ -177,6 +177,7 @@ public final class ApiCalls {
                 await(cluster.bucketInfoAsync(bucket.name())).settings();
             case "NodeId" -> NO_MEMBER;
             case "List<NodeId>" -> List.of(NO_MEMBER);
+            case "UUID" -> new UUID(1, 2);
             case "ChunkId" -> ChunkId.ofHash(new byte[32]);
             case "RepairJob" -> RepairJob.SCRUB;
             case "Quota" -> Quota.NONE;
