@@ -4,6 +4,7 @@ import io.keplerfs.Credentials;
 import io.keplerfs.access.AdminKey;
 import io.keplerfs.access.Caller;
 import io.keplerfs.base.net.Authorities;
+import io.keplerfs.client.frames.ResponseChecks;
 import io.keplerfs.json.GatewayFeatures;
 import io.keplerfs.text.HostText;
 import java.io.IOException;
@@ -58,7 +59,7 @@ final class Connections implements AutoCloseable {
 
     private final OkHttpClient client;
     private final GatewayClock clock;
-    private final BodyChecks checks;
+    private final ResponseChecks checks;
 
     /** Calls with an open response. Weak references, so that forgotten streams are garbage collected. */
     private final Set<Attempt> reading = Collections.synchronizedSet(Collections.newSetFromMap(new WeakHashMap<>()));
@@ -76,7 +77,7 @@ final class Connections implements AutoCloseable {
 
     Connections(GatewayClock clock, OkHttpClient.Builder builder) {
         this.clock = clock;
-        checks = new BodyChecks(clock::nanoTime);
+        checks = new ResponseChecks(clock::nanoTime, GatewayClock.HEADER);
         client = builder.connectionPool(new ConnectionPool(MAX_IDLE, IDLE_TIMEOUT.toSeconds(), TimeUnit.SECONDS))
                 .protocols(List.of(Protocol.HTTP_1_1))
                 .retryOnConnectionFailure(false)
@@ -86,6 +87,7 @@ final class Connections implements AutoCloseable {
                 .connectTimeout(CONNECT_TIMEOUT)
                 .authenticator((route, refusal) -> withAdminKey(refusal))
                 .addInterceptor(this::begin)
+                .addInterceptor(chain -> chain.proceed(UploadBody.withChecksum(chain.request())))
                 .addInterceptor(checks)
                 .addNetworkInterceptor(Connections::connected)
                 .build();

@@ -1,9 +1,13 @@
 package io.keplerfs.client;
 
+import io.keplerfs.base.wire.CrcTrailer;
+import io.keplerfs.base.wire.NamedDigests;
 import java.io.IOException;
 import java.io.InputStream;
 import okhttp3.MediaType;
+import okhttp3.Request;
 import okhttp3.RequestBody;
+import okio.Buffer;
 import org.jspecify.annotations.Nullable;
 
 /** Base class for the content of a put. For one thread at a time. */
@@ -26,6 +30,31 @@ abstract class UploadBody extends RequestBody {
     @Override
     public long contentLength() {
         return -1;
+    }
+
+    /** Names the CRC of a body that is in memory in {@code Content-Digest}. Any other body ends with a {@link CrcTrailer}. */
+    static Request withChecksum(Request request) throws IOException {
+        RequestBody body = request.body();
+        if (body instanceof BodyWithNotes streamed) {
+            return request.newBuilder()
+                    .header(CrcTrailer.HEADER, streamed.trailerHeader())
+                    .build();
+        } else if (body instanceof BytesBody bytes) {
+            return withDigest(request, bytes.array()).build();
+        } else if (body == null || (body instanceof UploadBody upload && upload.isStreamed())) {
+            return request;
+        }
+
+        Buffer buffer = new Buffer();
+        body.writeTo(buffer);
+        byte[] whole = buffer.readByteArray();
+        return withDigest(request, whole)
+                .method(request.method(), RequestBody.create(whole, body.contentType()))
+                .build();
+    }
+
+    private static Request.Builder withDigest(Request request, byte[] body) {
+        return request.newBuilder().header(NamedDigests.HEADER, NamedDigests.crc32cOf(body));
     }
 
     /** The part of this body that reads the caller's bytes. */

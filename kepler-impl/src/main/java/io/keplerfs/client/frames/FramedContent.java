@@ -1,4 +1,4 @@
-package io.keplerfs.client;
+package io.keplerfs.client.frames;
 
 import io.keplerfs.base.wire.Frames;
 import java.io.EOFException;
