@@ -167,6 +167,8 @@ class ChunkLifeCycleTest {
         VirtualCluster cluster = new VirtualCluster(3);
         cluster.put(1, "a", content(1));
         cluster.put(2, "a", content(2));
+        // A put returns before its third replicas have arrived.
+        cluster.pass(Duration.ofSeconds(2));
         assertThat(cluster.liveBytes()).isEqualTo(2 * 3 * 350);
 
         cluster.pass(HOUR.multipliedBy(2));

@@ -281,7 +281,7 @@ class NewBucketTest {
     }
 
     @Test
-    void aNodeThatCannotReadTheRecordGoesOnUntilTheBucketIsDeleted() {
+    void aNodeThatCannotReadTheRecordWritesIntoNoBucket() {
         cluster = new VirtualCluster(6, VirtualCluster.NO_PERIODIC_JOBS);
         Views views = cluster.node(1).views;
         Set<NodeId> ofRecord = views.ownersOf(BucketRecord.registerOf(BUCKET)).owners();
@@ -307,8 +307,9 @@ class NewBucketTest {
         cluster.network.courier((from, to, kind) ->
                 (from.equals(id) && ofRecord.contains(to)) || kind == MessageKind.BUCKET_CHANGED ? Courier.LOST : 0);
         cluster.pass(Duration.ofSeconds(20));
-        cluster.put(stale, key, new byte[1]);
-        cluster.delete(other, key);
+        assertThat(cluster.failureOf(bucket(stale).putAsync(key, new byte[1])))
+                .isInstanceOf(UnavailableException.class)
+                .hasMessageContaining("present settings");
 
         makeAnew(other);
 

@@ -14,7 +14,7 @@ class PlantedFeedBugsTest {
     @CsvSource(delimiter = ';', textBlock = """
             ChangeScan; shard.isMajority(answers.keySet()); true; ChangeFeedTest#theAnswerOfOneOwnerIsNotEnough
             Registers; found.ballot().compareTo(seen) >= 0; true; ChangeFeedTest#aWriteThatOnlyOneOwnerHasIsReportedOrCanNeverHappen
-            MovedRow; i < stamps.size(); false; ChangeFeedTest#newOwnersRepeatNothingThatWasReadLongAgo
+            MovedRow; stamps.get(i); 0; ChangeFeedTest#newOwnersRepeatNothingThatWasReadLongAgo
             ChangeCursor; CLOCK_MARGIN, Math::min; CLOCK_MARGIN, Math::max; ChangeFeedTest#anUnreadChangeIsFoundAfterAllItsOwnersWereReplaced
             TombstoneRemovalRpc; stamp == 0 ||; true ||; ChangeFeedTest#aDeleteIsKeptForAWeekAndAnOlderCursorFailsOnlyIfItHasMissedOne
             ChangeBatch; && missesTombstones(); && false; ChangeFeedTest#aDeleteIsKeptForAWeekAndAnOlderCursorFailsOnlyIfItHasMissedOne

@@ -76,7 +76,8 @@ final class MixedLevels {
 
     /**
      * A node may have gone back since it announced its release. So it can get the request for a promise, which it refuses without a
-     * word. An evicted node can read a vote on the next view, which it does not store.
+     * word. An evicted node can read a vote on the next view, which it does not store. The release of a node of another
+     * cluster may be unknown, so it can be asked about a merge, and its refusal counts as no order.
      */
     private void checkMessage(NodeId to, int kind, boolean isAnswer, Message message) {
         WholeNode node = world.nodes.stream()
@@ -90,7 +91,7 @@ final class MixedLevels {
         ByteBuffer head = message.head().duplicate();
         byte[] bytes = new byte[head.remaining()];
         head.get(bytes);
-        if (isNews(bytes, node) || !OLD_KINDS.contains(kind)) {
+        if (isNews(bytes, node) || !(OLD_KINDS.contains(kind) || kind == MessageKind.MERGE_ORDER.code())) {
             world.violation(
                     node.name() + " runs the old release, and gets a message of a later level, of kind " + kind);
         }

@@ -483,6 +483,8 @@ final class BucketCaller extends Caller {
             case BACKUP_RESTORE ->
                 call.seen != null && isRefused ? Outcome.REFUSED : isRefused || isMissing ? Outcome.NOTHING : null;
             case NOTES -> isMissing ? Outcome.REFUSED : null;
+            case EXPIRY ->
+                isRefused && mayHaveNewNotes() ? Outcome.NOTHING : isRefused || isMissing ? Outcome.REFUSED : null;
             case HOLD -> isMissing || failure instanceof InvalidRequestException ? Outcome.NOTHING : null;
             case REMOVAL ->
                 isRefused || (failure instanceof ForbiddenException && isHeld(call)) ? Outcome.NOTHING : null;
@@ -491,6 +493,13 @@ final class BucketCaller extends Caller {
             default -> isRefused ? Outcome.REFUSED : null;
         };
         return Optional.ofNullable(outcome);
+    }
+
+    /** An expiry also names the notes that it has judged. The claim of a move is a note. */
+    private boolean mayHaveNewNotes() {
+        return pair.calls(call -> call.kind == Kind.NOTES || call.kind == Kind.HOLD || call.kind == Kind.MOVE)
+                .findAny()
+                .isPresent();
     }
 
     private boolean isHeld(Call removal) {

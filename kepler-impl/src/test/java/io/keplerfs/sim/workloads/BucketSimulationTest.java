@@ -44,8 +44,8 @@ class BucketSimulationTest {
 
     @ParameterizedTest
     @CsvSource(delimiter = ';', textBlock = """
-            KEEPS_OLD_FAST_WRITES; FastWriteTarget; !isBefore(written, record.sinceMillis()); !isBefore(written, record.sinceMillis()) || true; false; is of a deleted bucket
-            DROPS_NEW_FAST_WRITES; FastWriteTarget; !isBefore(written, record.sinceMillis()); record.sinceMillis() == 0 && !isBefore(written, 0); true; a fast put, is lost
+            KEEPS_OLD_FAST_WRITES; FastWriteTarget; !isBefore(write.written(), record.sinceMillis()); !isBefore(write.written(), record.sinceMillis()) || true; false; is of a deleted bucket
+            DROPS_NEW_FAST_WRITES; FastWriteTarget; !isBefore(write.written(), record.sinceMillis()); record.sinceMillis() == 0 && !isBefore(write.written(), 0); true; a fast put, is lost
             REMOVES_WITHOUT_LOOKING; BucketRemoval; left -> requireEmpty(name, record); left -> completedFuture(left); false; is lost
             """)
     @Tag("recorded")
