@@ -171,6 +171,11 @@ public record AsyncCalls(
         return new CallContext(running, loop, demand, patience);
     }
 
+    /** Makes a lookup that a gateway needs before a call. It takes no turn, and a node that refuses all calls gives its reason. */
+    public <T> CompletableFuture<T> lookUp(Futures.Checked<T> lookup) {
+        return running.refusal().map(CompletableFuture::<T>failedFuture).orElseGet(() -> Futures.start(lookup));
+    }
+
     private <T> CompletableFuture<T> unlessRefused(Demand demand, Function<CallContext, CompletableFuture<T>> work) {
         CallContext call = begin(demand);
         Optional<? extends KeplerException> refusal = running.budget().calls.refusesAtOnce(loop, demand, call.deadline)
