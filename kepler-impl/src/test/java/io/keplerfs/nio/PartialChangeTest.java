@@ -275,12 +275,12 @@ class PartialChangeTest {
     }
 
     @Test
-    void aKeyThatOnlyReadsTakesASharedLock() throws IOException {
+    void aKeyThatOnlyReadsGetsNoLockAndStillReads() throws IOException {
         bucket.put("a", new byte[] {7});
         try (KeplerCluster reader = connect("reader", Rights.NONE.with(Right.READ, "*"));
                 FileChannel channel = FileChannel.open(
                         KeplerFileSystems.of(reader.bucket(bucket.name())).getPath("a"))) {
-            assertThat(channel.lock(0, Long.MAX_VALUE, true).isValid()).isTrue();
+            assertThatThrownBy(() -> channel.lock(0, Long.MAX_VALUE, true)).isInstanceOf(ForbiddenException.class);
             assertThat(channel.read(ByteBuffer.allocate(2))).isEqualTo(1);
         }
     }

@@ -11,6 +11,7 @@ import io.keplerfs.GetOptions;
 import io.keplerfs.KeplerCluster;
 import io.keplerfs.KeplerException;
 import io.keplerfs.ListOptions;
+import io.keplerfs.NotFoundException;
 import io.keplerfs.PreconditionFailedException;
 import io.keplerfs.admin.Quota;
 import io.keplerfs.files.expiry.WriteTimes;
@@ -163,7 +164,16 @@ final class BucketCaller extends Caller {
                 name,
                 "expire /" + name,
                 (model, call) -> isFile ? model.deleteKey(call) : List.of(),
-                () -> bucket.delete(deletion.key(), deletion.options()));
+                () -> deleteIfPresent(deletion));
+    }
+
+    /** The condition on the notes of a file reports a missing file as such. The walk of a node takes that for a lost race. */
+    private boolean deleteIfPresent(Deletion deletion) throws KeplerException {
+        try {
+            return bucket.delete(deletion.key(), deletion.options());
+        } catch (NotFoundException overtaken) {
+            return false;
+        }
     }
 
     private void fill() throws KeplerException {
