@@ -1,6 +1,7 @@
 package io.keplerfs.nio;
 
 import io.keplerfs.FileInfo;
+import io.keplerfs.ForbiddenException;
 import io.keplerfs.KeplerException;
 import io.keplerfs.ListOptions;
 import io.keplerfs.ListPage;
@@ -129,12 +130,28 @@ final class FileTree {
     }
 
     static Optional<Entry> findDirectory(BucketPath path) throws IOException {
-        return directoryIn(list(path, firstKeysOf(path)).files(), path);
+        return findDirectory(path, () -> list(path, firstKeysOf(path)));
     }
 
     private static Retry.Call<Optional<Entry>> startFindDirectory(BucketPath path) {
         Retry.Call<ListPage> page = ParallelReads.page(path, firstKeysOf(path));
-        return () -> directoryIn(page.run().files(), path);
+        return () -> findDirectory(path, page);
+    }
+
+    /** A policy refuses the listing if it hides any key below the directory. Its marker still proves it, and the root needs none. */
+    private static Optional<Entry> findDirectory(BucketPath path, Retry.Call<ListPage> firstKeys) throws IOException {
+        try {
+            return directoryIn(firstKeys.run().files(), path);
+        } catch (ForbiddenException denied) {
+            // For the root, the read only shows that the caller may use the bucket.
+            Optional<FileInfo> marker = path.bucket()
+                    .find(path.isRoot() ? ReservedKeys.reservationOf("") : path.prefix())
+                    .filter(file -> isMarkerOf(path, file));
+            if (marker.isEmpty() && !path.isRoot()) {
+                throw denied;
+            }
+            return Optional.of(new Entry(path, true, marker, true));
+        }
     }
 
     /** Lists only if the marker is gone. */

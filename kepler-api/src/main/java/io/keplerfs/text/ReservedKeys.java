@@ -6,6 +6,7 @@ import io.keplerfs.work.Hashes;
 import java.time.Duration;
 import java.util.HexFormat;
 import java.util.Map;
+import java.util.UUID;
 
 /**
  * Names the files that a file system keeps in its bucket for itself. No directory lists them, and no folder transfers them.
@@ -16,7 +17,8 @@ import java.util.Map;
  *   <li>{@code .kepler-nio/reservations/<SHA-256 of the key, in hex>}: the lock file of a name that was opened with
  *       {@code CREATE_NEW}, with the token 0. {@code lease-owner} is {@code creator} if the holder creates the file at
  *       once, {@code process 0} for a copy that replaces, and otherwise {@code writer}
- *   <li>{@code .kepler-nio/drafts/<UUID>}: a large file that is not yet stored under its own name
+ *   <li>{@code .kepler-nio/drafts/<UUID>/<key>}: a large file that is not yet stored under its own key. Older releases leave the
+ *       key out, with its slash, and so does a file with a long key
  * </ul>
  */
 public final class ReservedKeys {
@@ -48,6 +50,9 @@ public final class ReservedKeys {
 
     private static final int HASH_CHARS = 64;
 
+    /** Leaves room in the key of a draft for its start, and for the prefix of a wrapper. */
+    private static final int MOST_NAMED_KEY_BYTES = 512;
+
     private ReservedKeys() {}
 
     /** Whether a lock or a reservation can have this key. A wrapper of the bucket may have put any prefix before it. */
@@ -68,6 +73,11 @@ public final class ReservedKeys {
 
     public static boolean isReserved(String key) {
         return key.startsWith(DIRECTORY + "/");
+    }
+
+    /** A draft names its file, so that a policy can deny for the draft what it denies for the file. */
+    public static String draftOf(String key, UUID id) {
+        return DRAFTS + id + (key.getBytes(UTF_8).length <= MOST_NAMED_KEY_BYTES ? "/" + key : "");
     }
 
     /** The lock file of a key. */

@@ -124,7 +124,7 @@ record ProblemResponse(boolean fromGateway, String type, String detail) {
     private static String meaning(int status) {
         return switch (status) {
             case 401 -> "the key is missing or not valid";
-            case 403 -> "the key lacks the right for this call";
+            case 403 -> "the key lacks the right for this call, or the policy of the bucket denies it";
             case 421 -> "the node does not answer to this name. Add it to HTTP_HOSTS";
             case 404 -> "there is no such file or bucket";
             case 412 -> "the condition does not hold";

@@ -349,7 +349,7 @@ public final class Draft implements Closeable {
         }
         if (upload == null) {
             upload = parts == Parts.HIDDEN
-                    ? new DraftFiles(bucket, repeats).begin()
+                    ? new DraftFiles(bucket, repeats).begin(key)
                     : repeats.upload(bucket, key, description);
         }
         addTo(sentChecksum, from, to);

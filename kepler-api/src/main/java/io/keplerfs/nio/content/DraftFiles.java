@@ -3,6 +3,7 @@ package io.keplerfs.nio.content;
 import io.keplerfs.Bucket;
 import io.keplerfs.DeleteOptions;
 import io.keplerfs.FileInfo;
+import io.keplerfs.ForbiddenException;
 import io.keplerfs.KeplerException;
 import io.keplerfs.ListOptions;
 import io.keplerfs.PendingFile;
@@ -14,22 +15,26 @@ import java.util.UUID;
 
 /** Makes and removes the hidden files in which large drafts wait. */
 record DraftFiles(Bucket bucket, Repeats repeats) {
-    /** Begins a new file, and removes abandoned ones. */
-    PendingFile begin() throws KeplerException {
+    /** Begins a new draft for the file with this key, and removes abandoned ones. */
+    PendingFile begin(String key) throws KeplerException {
+        removeAbandoned();
+        UUID id = new UUID(repeats.environment().random(), repeats.environment().random());
+        return repeats.upload(bucket, ReservedKeys.draftOf(key, id), PutOptions.defaults());
+    }
+
+    private void removeAbandoned() throws KeplerException {
         Instant oldest = repeats.environment().now().minus(ReservedKeys.ABANDONED_AFTER);
-        for (FileInfo file :
-                bucket.listPage(ListOptions.prefix(ReservedKeys.DRAFTS)).files()) {
-            if (file.modifiedAt().isBefore(oldest)) {
-                remove(file);
+        try {
+            for (FileInfo file :
+                    bucket.listPage(ListOptions.prefix(ReservedKeys.DRAFTS)).files()) {
+                if (file.modifiedAt().isBefore(oldest)) {
+                    remove(file);
+                }
             }
+        } catch (ForbiddenException denied) {
+            // A policy hides some files from this caller, and so the drafts of others. Another writer or an expiry rule
+            // removes them.
         }
-        return repeats.upload(
-                bucket,
-                ReservedKeys.DRAFTS
-                        + new UUID(
-                                repeats.environment().random(),
-                                repeats.environment().random()),
-                PutOptions.defaults());
     }
 
     /** Leaves neither an old version nor a delete marker. */

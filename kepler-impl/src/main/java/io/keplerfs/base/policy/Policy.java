@@ -104,7 +104,8 @@ public final class Policy {
         Evaluation evaluation = new Evaluation(request.user());
         try {
             return statements.stream()
-                    .anyMatch(statement -> !statement.allows() && statement.mayApplyBelow(request, evaluation));
+                    .anyMatch(statement ->
+                            !statement.allows() && DraftDenials.mayApplyBelow(statement, request, evaluation));
         } catch (Evaluation.TooMuchWorkException undecided) {
             return true;
         }
@@ -123,10 +124,9 @@ public final class Policy {
     private Verdict judge(AccessRequest request, Evaluation evaluation) {
         Verdict verdict = Verdict.NO_OPINION;
         for (Statement statement : statements) {
-            if (statement.appliesTo(request, evaluation)) {
-                if (!statement.allows()) {
-                    return Verdict.DENY;
-                }
+            if (!statement.allows() && DraftDenials.applies(statement, request, evaluation)) {
+                return Verdict.DENY;
+            } else if (statement.allows() && statement.appliesTo(request, evaluation)) {
                 verdict = Verdict.ALLOW;
             }
         }

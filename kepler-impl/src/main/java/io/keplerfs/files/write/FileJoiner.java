@@ -346,7 +346,23 @@ public final class FileJoiner {
                                 to.name(),
                                 to.settings(),
                                 original.key().equals(key)))
+                .thenApply(grants ->
+                        grants == CopyGrants.ALL && !given.mayPublish() && !isPlainMove(original, bucket, key, options)
+                                ? CopyGrants.OF_USERS
+                                : grants)
                 .thenApply(grants -> options.withNotes(grants.apply(options.notes())));
+    }
+
+    /** Whether the copy completes the move of its original, and changes nothing but the key. Any file system may have to make it. */
+    private static boolean isPlainMove(FileInfo original, String bucket, String key, PutOptions copy) {
+        return original.bucket().equals(bucket)
+                && original.contentType().equals(copy.contentType())
+                && original.metadata().equals(copy.metadata())
+                && MoveClaim.in(original.notes())
+                        .filter(claim -> claim.source().equals(original.version())
+                                && key.endsWith(claim.targetKey())
+                                && copy.version().equals(Optional.of(claim.id())))
+                        .isPresent();
     }
 
     private static PutOptions withNotesOfS3(Manifest source, PutOptions given) {
@@ -360,8 +376,11 @@ public final class FileJoiner {
         PutOptions typed = given.contentType().equals(FileInfo.DEFAULT_CONTENT_TYPE)
                 ? given.withContentType(source.contentType())
                 : given;
+        Notes notes = MoveClaim.forCopyOf(version, source.notes()).withHold(Hold.NONE);
+        // Under the id of its source, the copy would be claimed too, and no policy has judged that move.
+        boolean hasSameId = given.version().equals(Optional.of(version));
         return typed.withMetadata(given.metadata().isEmpty() ? source.metadata() : Map.of())
-                .withNotes(MoveClaim.forCopyOf(version, source.notes()).withHold(Hold.NONE));
+                .withNotes(hasSameId ? notes.without(MoveNote.NAME) : notes);
     }
 
     /** Writes the file that a join builds. */

@@ -22,8 +22,20 @@ import io.keplerfs.admin.AccessKeyOptions;
 import io.keplerfs.admin.Right;
 import io.keplerfs.admin.Rights;
 import io.keplerfs.admin.User;
+import io.keplerfs.inner.MoveClaim;
+import io.keplerfs.nio.KeplerFileSystems;
+import io.keplerfs.text.ReservedKeys;
 import io.keplerfs.text.S3Notes;
+import io.keplerfs.values.VersionId;
+import java.io.ByteArrayInputStream;
 import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.channels.FileChannel;
+import java.nio.file.FileSystem;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.nio.file.StandardOpenOption;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
@@ -39,6 +51,7 @@ import org.junit.jupiter.api.Test;
 @NullMarked
 class DenialsTest {
     private static final byte[] CONTENT = {1};
+    private static final int LARGE_BYTES = 40 << 20;
     private static final PutOptions PUT = PutOptions.defaults();
 
     private static RealGateways node;
@@ -154,6 +167,152 @@ class DenialsTest {
         assertThat(node.get(0, "/v1/files/" + name + "/hr/pay", RealGateways.ROOT)
                         .status())
                 .isEqualTo(200);
+    }
+
+    @Test
+    void noWriteTellsOfAFileThatItsUserMustNotRead() throws IOException {
+        deny("'Principal':{'AWS':'app'},'Action':'s3:GetObject','Resource':'$/hr/*'");
+        FileInfo pay = embedded().put("hr/pay", CONTENT, PUT.withMetadata("who", "ada"));
+
+        assertDenied(
+                () -> bucket.append("hr/pay", new ByteArrayInputStream(new byte[0]), PUT),
+                () -> bucket.put("hr/pay", CONTENT, PUT.withIfMatch(pay.etag()).withInheritance()));
+        assertThat(bucket.copy("app/file", "hr/pay", PUT.retryOf(pay.version())).metadata())
+                .isEmpty();
+        assertThat(bucket.versions().delete("hr/pay", pay.version(), DeleteOptions.defaults()))
+                .hasValueSatisfying(gone -> assertThat(gone.file().metadata()).isEmpty());
+    }
+
+    @Test
+    void noMoveRemovesAFileThatItsUserMustNotDelete() throws IOException {
+        deny("'Principal':{'AWS':'app'},'Action':'s3:DeleteObject','Resource':'$/hr/*'");
+
+        try (FileSystem files = KeplerFileSystems.of(bucket);
+                FileSystem ofOther = KeplerFileSystems.of(embedded())) {
+            Path pay = files.getPath("/hr/pay");
+            assertDenied(() -> Files.move(pay, files.getPath("/app/a"), StandardCopyOption.ATOMIC_MOVE));
+            assertThatThrownBy(() -> Files.move(pay, files.getPath("/app/b"))).hasMessageContaining("s3:DeleteObject");
+            assertThat(Files.readAllBytes(ofOther.getPath("/hr/pay"))).isEqualTo(CONTENT);
+        }
+    }
+
+    @Test
+    void noClaimLetsOthersWriteAFileThatItsUserMustNotWrite() throws IOException {
+        deny("'Principal':{'AWS':'app'},'Action':'s3:PutObject','Resource':'$/hr/*'");
+        VersionId id = new VersionId(UUID.randomUUID());
+        VersionId ofCopy = new VersionId(UUID.randomUUID());
+        Notes claim = new MoveClaim(true, "app/file", id, "hr/new", VersionId.NONE, ofCopy).addTo(Notes.NONE);
+        Notes belowHr = new MoveClaim(true, "file", id, "r/new", VersionId.NONE, ofCopy).addTo(Notes.NONE);
+
+        assertDenied(
+                () -> bucket.annotate("app/file", Optional.empty(), notes -> claim),
+                () -> bucket.put("app/file", CONTENT, PUT.withVersion(id).withNotes(claim)),
+                () -> bucket.put("hfile", CONTENT, PUT.withVersion(id).withNotes(belowHr)));
+        bucket.put("wrapped/app/file", CONTENT, PUT.withVersion(id).withNotes(claim));
+        assertThat(MoveClaim.on(bucket.copy("wrapped/app/file", "app/file", PUT.withVersion(id))))
+                .isEmpty();
+    }
+
+    @Test
+    void aDraftIsDeniedAsItsFileIs() throws IOException {
+        deny("'Principal':{'AWS':'app'},'Action':'s3:GetObject','Resource':'$/hr/*'");
+        String withoutName = embedded().put(ReservedKeys.DRAFTS + "1", CONTENT).key();
+
+        try (FileSystem files = KeplerFileSystems.of(embedded());
+                FileChannel channel = withDraft(files.getPath("/hr/large"))) {
+            assertThat(embedded().list(ReservedKeys.DRAFTS))
+                    .hasSize(2)
+                    .allSatisfy(draft -> assertDenied(() -> bucket.get(draft.key())));
+            channel.truncate(1);
+        }
+        assertDenied(
+                () -> bucket.listPage(ListOptions.prefix(".kepler")),
+                () -> bucket.listPage(ListOptions.prefix(withoutName)));
+    }
+
+    @Test
+    void pathsWorkBesideADeniedFolder() throws IOException {
+        deny("'Principal':{'AWS':'app'},'Action':'s3:GetObject','Resource':'$/data/hr/*'");
+
+        try (FileSystem files = KeplerFileSystems.of(bucket)) {
+            Files.createDirectories(files.getPath("/new/a"));
+            embedded().put("data/", new byte[0]);
+            Files.createDirectories(files.getPath("/data/b/c"));
+            withDraft(files.getPath("/data/b/c/large")).close();
+        }
+        assertThat(embedded().find("data/b/c/large").orElseThrow().sizeBytes()).isEqualTo(LARGE_BYTES);
+    }
+
+    @Test
+    void aFileSystemRemovesItsLeasesAndDraftsUnderADenyOfDeletes() throws IOException {
+        deny("'Principal':'*','Action':'s3:DeleteObject*','Resource':'$/*'");
+
+        try (FileSystem files = KeplerFileSystems.of(bucket);
+                FileChannel channel = withDraft(files.getPath("/app/large"))) {
+            channel.lock().release();
+        }
+        assertThat(embedded().versions().list(ReservedKeys.DIRECTORY)).isEmpty();
+    }
+
+    @Test
+    void aConfinedUserBreaksNoLeaseAndNoDraftOfOthers() throws IOException {
+        deny("'Principal':'*','Action':'s3:*Object*','NotResource':'$/app/*'");
+
+        for (String key : List.of(ReservedKeys.lockOf("hr/pay"), ReservedKeys.DRAFTS + "1/hr/pay")) {
+            embedded().put(key, CONTENT);
+            assertDenied(() -> bucket.put(key, CONTENT), () -> bucket.delete(key));
+        }
+        bucket.put(ReservedKeys.DRAFTS + "1/app/file", CONTENT);
+    }
+
+    private Bucket embedded() {
+        return node.nodes.get(0).cluster().bucket(name);
+    }
+
+    /** Opens a writer that has sent parts and has gone back, so that its draft is a file. */
+    private static FileChannel withDraft(Path file) throws IOException {
+        FileChannel channel = FileChannel.open(
+                file, StandardOpenOption.CREATE, StandardOpenOption.TRUNCATE_EXISTING, StandardOpenOption.WRITE);
+        channel.write(ByteBuffer.allocate(LARGE_BYTES));
+        channel.write(ByteBuffer.wrap(CONTENT), 10);
+        return channel;
+    }
+
+    @Test
+    void onlyAKeyThatManagesTheBucketPublishesACopy() throws IOException {
+        node.nodes.get(0).cluster().createBucket(name, BucketSettings.DEFAULTS);
+        FileInfo open =
+                embedded().put("open", CONTENT, PUT.withNotes(Notes.NONE.with(S3Notes.ACL, "READ:*all,READ:bob")));
+
+        bucket.copy("open", "copy", PUT.withContentType("text/html"));
+        bucket.copyBatch(List.of(Copy.of(Piece.of(open), "bulk")));
+        try (KeplerCluster root = KeplerCluster.connect(node.url(0), RealGateways.ROOT)) {
+            root.bucket(name).copy("open", "ofOwner", PUT);
+        }
+
+        assertThat(List.of(aclOf("copy"), aclOf("bulk"), aclOf("ofOwner")))
+                .containsExactly("READ:bob", "READ:bob", "READ:*all,READ:bob");
+    }
+
+    @Test
+    void aMoveKeepsAFilePublicUnlessItChangesIt() throws IOException {
+        node.nodes.get(0).cluster().createBucket(name, BucketSettings.DEFAULTS);
+        FileInfo open =
+                embedded().put("open", CONTENT, PUT.withNotes(Notes.NONE.with(S3Notes.ACL, "READ:*all,READ:bob")));
+        MoveClaim claim =
+                new MoveClaim(true, "open", open.version(), "moved", VersionId.NONE, new VersionId(UUID.randomUUID()));
+        embedded().annotate("open", Optional.empty(), claim::addTo);
+
+        bucket.copy("open", "moved", PUT.withVersion(claim.id()));
+        bucket.copy("open", "typed/moved", PUT.withVersion(claim.id()).withContentType("text/html"));
+        bucket.copy("open", "elsewhere", PUT.withVersion(claim.id()));
+
+        assertThat(List.of(aclOf("moved"), aclOf("typed/moved"), aclOf("elsewhere")))
+                .containsExactly("READ:*all,READ:bob", "READ:bob", "READ:bob");
+    }
+
+    private String aclOf(String key) throws IOException {
+        return embedded().find(key).orElseThrow().notes().pairs().getOrDefault(S3Notes.ACL, "");
     }
 
     @Test

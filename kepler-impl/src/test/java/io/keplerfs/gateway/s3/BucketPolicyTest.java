@@ -66,6 +66,19 @@ public class BucketPolicyTest {
     }
 
     @Test
+    void aDenyCoversTheDraftOfItsFile() {
+        String bucket = bucketWith(allow("s3:GetObject", "/*"), deny("s3:GetObject", "/hr/*"));
+        String drafts = bucket + "/.kepler-nio/drafts/";
+        for (String draft : new String[] {"1/hr/pay", "2", "3/open"}) {
+            ANN.put(drafts + draft).body("text").send().isOk();
+        }
+
+        ANONYMOUS.get(drafts + "1/hr/pay").send().isError(ACCESS_DENIED);
+        ANONYMOUS.get(drafts + "2").send().isError(ACCESS_DENIED);
+        ANONYMOUS.get(drafts + "3/open").send().hasBody("text");
+    }
+
+    @Test
     void theHeadersOfAPutDoNotGetAroundADeny() {
         String bucket = bucketWith(deny("s3:PutObjectAcl", "/*"), deny("s3:PutObjectTagging", "/*"));
 

@@ -14,6 +14,8 @@ import io.keplerfs.gateway.web.message.Problem;
 import io.keplerfs.gateway.web.message.RefusedRequestException;
 import io.keplerfs.gateway.web.message.RequestText;
 import io.keplerfs.text.ExpiryNote;
+import io.keplerfs.text.MoveNote;
+import io.keplerfs.text.ReservedKeys;
 import io.keplerfs.text.S3Notes;
 import io.keplerfs.text.Words;
 import io.keplerfs.values.VersionId;
@@ -135,6 +137,15 @@ public final class Denials {
         requireOfVersion("s3:GetObjectVersion", key, version);
     }
 
+    boolean allowsRead(String key, VersionId version) {
+        try {
+            checkRead(key, Optional.of(version));
+            return true;
+        } catch (RefusedRequestException denied) {
+            return false;
+        }
+    }
+
     /** @param notes those that the caller gives to the new version */
     public void checkWrite(String key, Notes notes) throws RefusedRequestException {
         require(PUT, key);
@@ -143,9 +154,17 @@ public final class Denials {
 
     public void checkDelete(String key, Optional<VersionId> version, boolean overridesHold)
             throws RefusedRequestException {
-        require("s3:DeleteObject", key);
-        requireOfVersion("s3:DeleteObjectVersion", key, version);
         checkOverride(key, overridesHold);
+        try {
+            require("s3:DeleteObject", key);
+            requireOfVersion("s3:DeleteObjectVersion", key, version);
+        } catch (RefusedRequestException denied) {
+            if (!ReservedKeys.hasLeaseName(key) && !ReservedKeys.isDraft(key)) {
+                throw denied;
+            }
+            // A file system must remove its leases and drafts. Whoever may overwrite one can end it anyway.
+            require(PUT, key);
+        }
     }
 
     private void checkOverride(String key, boolean overridesHold) throws RefusedRequestException {
@@ -161,6 +180,20 @@ public final class Denials {
                 differ(S3Notes.TAGS, before.pairs(), after.pairs()),
                 after.pairs().containsKey(S3Notes.TAGS) ? "s3:PutObjectTagging" : "s3:DeleteObjectTagging",
                 key);
+        Optional<MoveNote> claim = MoveNote.in(after.pairs()).filter(MoveNote::isOpen);
+        if (claim.isPresent() && differ(MoveNote.NAME, before.pairs(), after.pairs())) {
+            checkClaim(key, claim.get());
+        }
+    }
+
+    /** Whoever meets a claim completes its move with their own rights. So the claim counts as the whole move. */
+    private void checkClaim(String key, MoveNote claim) throws RefusedRequestException {
+        // A wrapper of the bucket may have put a prefix before the keys that the claim names.
+        String prefix = key.endsWith(claim.sourceKey())
+                ? key.substring(0, key.length() - claim.sourceKey().length())
+                : "";
+        checkDelete(key, Optional.empty(), false);
+        require(PUT, prefix + claim.targetKey());
     }
 
     public void checkSettings(BucketSettings before, BucketSettings after) throws RefusedRequestException {

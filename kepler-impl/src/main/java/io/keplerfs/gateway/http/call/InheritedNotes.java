@@ -34,7 +34,7 @@ public final class InheritedNotes {
                 write.accept(options);
                 return;
             }
-            requireRead(exchange, bucket);
+            requireRead(exchange, bucket, key);
             if (BodyMeaning.of(exchange.headers()) != BodyMeaning.CONTENT) {
                 // Stored bytes would get a data key with which nobody has encrypted them.
                 throw RefusedRequestException.invalid(
@@ -55,12 +55,14 @@ public final class InheritedNotes {
         });
     }
 
-    public static void requireRead(Exchange exchange, String bucket) throws RefusedRequestException {
+    /** The answer to a partial change describes the whole file. */
+    public static void requireRead(Exchange exchange, String bucket, String key) throws RefusedRequestException {
         if (exchange.uploadLink != null || !exchange.caller.rights().allows(Right.READ, bucket)) {
             throw new RefusedRequestException(Problem.forbidden(
                     "changing a part of a file needs an access key with the rights read and write for bucket '" + bucket
                             + "'"));
         }
+        exchange.denials.checkRead(key, Optional.empty());
     }
 
     /** To keep a public grant would let any writer publish content, and to drop it would close the file to its readers. */

@@ -141,6 +141,11 @@ public record NoteRights(Caller caller, String bucket) {
         }
     }
 
+    /** Only the owner of a bucket can grant public access, so the copy of anybody else takes over no such grant. */
+    public PutOptions forCopy(PutOptions options) {
+        return hasAll() ? options : options.withoutPublishing();
+    }
+
     public boolean hasAll() {
         return lacking().isEmpty();
     }

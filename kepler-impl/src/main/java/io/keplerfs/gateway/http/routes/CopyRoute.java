@@ -52,7 +52,8 @@ record CopyRoute(Admission admission) {
                 .limit(MOST_AUDITED)
                 .toList();
         String destination = AccessJson.required(to, "bucket");
-        PutOptions noted = new NoteRights(exchange.caller, destination).withNotes(options, body);
+        NoteRights rights = new NoteRights(exchange.caller, destination);
+        PutOptions noted = rights.forCopy(rights.withNotes(options, body));
         List<String> buckets = Stream.concat(pieces.stream().map(Piece::bucket), Stream.of(destination))
                 .toList();
         admission.unlessSystem(
@@ -62,8 +63,8 @@ record CopyRoute(Admission admission) {
                     for (Piece piece : pieces) {
                         Objects.requireNonNull(denials.get(piece.bucket())).checkRead(piece.key(), piece.version());
                     }
-                    Objects.requireNonNull(denials.get(destination))
-                            .checkWrite(AccessJson.required(to, "key"), noted.notes());
+                    exchange.denials = Objects.requireNonNull(denials.get(destination));
+                    exchange.denials.checkWrite(AccessJson.required(to, "key"), noted.notes());
                     write(exchange, pieces, to, noted);
                 }));
     }
@@ -72,7 +73,8 @@ record CopyRoute(Admission admission) {
     void serveBatch(Exchange exchange, RequestTarget target, JsonObject body) throws RefusedRequestException {
         target.query().allowOnly("durability");
         AccessJson.allowOnly(body, "from", "files");
-        PutOptions common = OptionsParser.copyBatch(exchange.headers(), target.query());
+        PutOptions common = new NoteRights(exchange.caller, target.bucket())
+                .forCopy(OptionsParser.copyBatch(exchange.headers(), target.query()));
         boolean isFirstAttempt = OptionsParser.isFirstAttempt(exchange.headers());
         String from = AccessJson.text(body, "from").orElse(target.bucket());
         admission.requireOfBucket(exchange, Right.READ, from);
@@ -151,7 +153,7 @@ record CopyRoute(Admission admission) {
 
     /** A retry describes the stored version, and a caller can claim any version as its own. So that needs the right to read. */
     private static FileInfo shown(Exchange exchange, FileInfo file, PutOptions options) {
-        return !options.isRetry() || exchange.caller.rights().allows(Right.READ, file.bucket())
+        return !options.isRetry() || exchange.mayRead(file)
                 ? file
                 : new FileInfo(
                         file.bucket(),

@@ -72,10 +72,10 @@ record VersionRoutes(Admission admission) {
                 });
     }
 
-    /** A key without the right to read learns nothing of the content. */
+    /** A caller that may not read the version learns nothing of the content. */
     static FileVersion shownToWriter(Exchange exchange, FileVersion version) {
         FileInfo file = version.file();
-        if (exchange.caller.rights().allows(Right.READ, file.bucket())) {
+        if (exchange.mayRead(file)) {
             return version;
         }
         FileInfo bare = new FileInfo(
