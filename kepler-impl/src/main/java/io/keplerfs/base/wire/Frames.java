@@ -62,14 +62,14 @@ public final class Frames {
     public Frames(Check check, long contentLength) {
         this.check = check;
         this.contentLength = contentLength;
-        this.hash = beginFrame();
+        this.hash = beginFrame(0);
     }
 
-    private RunningHash beginFrame() {
+    private RunningHash beginFrame(long frame) {
         RunningHash next = check == Check.CRC_32C ? RunningHash.of32Bits(new CRC32C()) : RunningHash.named(check.word);
         next.update(ByteBuffer.allocate(2 * Long.BYTES)
                 .putLong(contentLength)
-                .putLong(number)
+                .putLong(frame)
                 .flip());
         return next;
     }
@@ -98,9 +98,20 @@ public final class Frames {
     /** Returns the checksum of the current frame, and begins the next one. */
     public byte[] endFrame() {
         byte[] checksum = hash.finish();
-        number++;
-        filledBytes = 0;
-        hash = beginFrame();
+        skipFrame();
         return checksum;
+    }
+
+    /** Returns the checksum of the frame that is so many after the current one. It uses up the buffer, and changes nothing else. */
+    public byte[] checksumAhead(int distance, ByteBuffer content) {
+        RunningHash ahead = beginFrame(number + distance);
+        ahead.update(content);
+        return ahead.finish();
+    }
+
+    /** Begins the next frame, for a caller that has the checksum of the current one. */
+    public void skipFrame() {
+        filledBytes = 0;
+        hash = beginFrame(++number);
     }
 }

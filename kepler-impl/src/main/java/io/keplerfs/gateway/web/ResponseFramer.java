@@ -21,6 +21,9 @@ import org.jspecify.annotations.Nullable;
 
 /** Cuts the body of a response into {@link Frames} if its head announces them. It copies no content. Confined to its event loop. */
 final class ResponseFramer extends ChannelOutboundHandlerAdapter {
+    /** The checksums of the frames that a full socket does not take are computed again. */
+    private static final int MOST_FRAMES_AT_ONCE = 8;
+
     /** Null unless the current response has frames. */
     private @Nullable Body body;
 
@@ -114,6 +117,41 @@ final class ResponseFramer extends ChannelOutboundHandlerAdapter {
             }
         }
 
+        /** Writes at most the rest of the current frame. Returns false if the socket has not taken it all. */
+        private boolean writePart(GatheringByteChannel socket, ByteBuffer content) throws IOException {
+            ByteBuffer part = content.slice(content.position(), Math.min(content.remaining(), frames.roomBytes()));
+            socket.write(new ByteBuffer[] {due, part});
+            boolean isTaken = !part.hasRemaining();
+            content.position(content.position() + part.position());
+            note(part.flip());
+            return isTaken;
+        }
+
+        /** Writes several frames with one system call. Returns false if the socket has not taken all of their content. */
+        private boolean writeFullFrames(GatheringByteChannel socket, ByteBuffer content) throws IOException {
+            int count = Math.min(content.remaining() / Frames.CONTENT_BYTES, MOST_FRAMES_AT_ONCE);
+            ByteBuffer[] buffers = new ByteBuffer[2 * count + 1];
+            buffers[0] = due;
+            for (int at = 0; at < count; at++) {
+                ByteBuffer part = content.slice(content.position() + at * Frames.CONTENT_BYTES, Frames.CONTENT_BYTES);
+                buffers[2 * at + 1] = part;
+                buffers[2 * at + 2] = ByteBuffer.wrap(frames.checksumAhead(at, part.duplicate()));
+            }
+            socket.write(buffers);
+
+            for (int at = 0; at < count; at++) {
+                ByteBuffer part = buffers[2 * at + 1];
+                content.position(content.position() + part.position());
+                if (part.hasRemaining()) {
+                    note(part.flip());
+                    return false;
+                }
+                frames.skipFrame();
+                due = buffers[2 * at + 2];
+            }
+            return true;
+        }
+
         /** Returns a channel that frames what it takes. Each checksum leaves with the content behind it, which saves a system call. */
         WritableByteChannel around(WritableByteChannel socket) {
             return new WritableByteChannel() {
@@ -121,12 +159,10 @@ final class ResponseFramer extends ChannelOutboundHandlerAdapter {
                 public int write(ByteBuffer content) throws IOException {
                     int start = content.position();
                     for (boolean hasRoom = true; hasRoom && content.hasRemaining(); ) {
-                        ByteBuffer part =
-                                content.slice(content.position(), Math.min(content.remaining(), frames.roomBytes()));
-                        ((GatheringByteChannel) socket).write(new ByteBuffer[] {due, part});
-                        hasRoom = !part.hasRemaining();
-                        content.position(content.position() + part.position());
-                        note(part.flip());
+                        hasRoom = frames.roomBytes() == Frames.CONTENT_BYTES
+                                        && content.remaining() >= Frames.CONTENT_BYTES
+                                ? writeFullFrames((GatheringByteChannel) socket, content)
+                                : writePart((GatheringByteChannel) socket, content);
                     }
                     return content.position() - start;
                 }
