@@ -77,9 +77,14 @@ public record MoveProtocol(MoveSteps steps) {
                 .thenCompose(state -> state.hasArrived() ? act(state, claim, claimed, true) : completedFuture(state))
                 .thenApply(state -> state == COPIED)
                 .exceptionallyCompose(onOutcome(failure -> failedFuture(
-                        failure instanceof UnavailableException || failure instanceof IndeterminateException
+                        isOutage(failure) || failure instanceof IndeterminateException
                                 ? unfinished(claim, failure)
                                 : failure)));
+    }
+
+    /** Full disks are no outage: they refuse the copy as a quota does, and take the release of its claim. */
+    private static boolean isOutage(KeplerException failure) {
+        return failure instanceof UnavailableException refused && !refused.isNoSpace();
     }
 
     private IndeterminateException unfinished(MoveClaim claim, KeplerException failure) {
@@ -100,7 +105,7 @@ public record MoveProtocol(MoveSteps steps) {
                         return giveUp(claim, claimed);
                     } else if (failure instanceof IndeterminateException) {
                         return copiedOr(failure, claim);
-                    } else if (failure instanceof UnavailableException) {
+                    } else if (isOutage(failure)) {
                         return failedFuture(failure);
                     }
                     // Whoever met the claim may have had the right or the room that the mover lacks.

@@ -1,5 +1,6 @@
 package io.keplerfs.nio;
 
+import io.keplerfs.UnavailableException;
 import static java.nio.file.StandardCopyOption.ATOMIC_MOVE;
 import static java.nio.file.StandardOpenOption.APPEND;
 import static java.nio.file.StandardOpenOption.CREATE_NEW;
@@ -178,6 +179,16 @@ class AtomicMoveTest {
         });
 
         assertThatThrownBy(AtomicMoveTest::move).isInstanceOf(ForbiddenException.class);
+        assertThat(TestFiles.names(other)).containsExactly("a");
+    }
+
+    @Test
+    void aMoveOnFullDisksLeavesTheSourceFree() throws IOException {
+        FILES.before("join", () -> {
+            throw UnavailableException.noSpace("the disks are full", null);
+        });
+
+        assertThatThrownBy(AtomicMoveTest::move).isInstanceOf(UnavailableException.class);
         assertThat(TestFiles.names(other)).containsExactly("a");
     }
 
