@@ -62,6 +62,13 @@ class BackupPropertyTest {
     }
 
     @Test
+    void bucketsForABackupNeedOne(@TempDir Path own) {
+        KeplerOptions options = KeplerOptions.local("a", own).backupBuckets(List.of("files")).build();
+
+        assertThatThrownBy(() -> KeplerNode.start(options).close()).hasMessageContaining("nothing backs them up");
+    }
+
+    @Test
     void aLaptopRunsWithoutTheBackupAndItsCredentials() {
         application("${BACKUP_URL}", "${BACKUP_KEY}", "${BACKUP_SECRET}")
                 .withBean(DataSource.class, BackupPropertyTest::database)
@@ -109,6 +116,9 @@ class BackupPropertyTest {
                                 assertThat(cluster.buckets())
                                         .extracting(BucketInfo::name)
                                         .containsExactly("kepler-trash.files");
+                                await().atMost(PATIENCE)
+                                        .untilAsserted(() -> assertThat(context.getBean(KeplerNode.class).health().reason())
+                                                .contains("exports", "which do not exist"));
                                 cluster.createBucket(
                                         "files", BucketSettings.DEFAULTS.withVersioning(BucketSettings.Versioning.ON));
                                 cluster.createBucket("exports").put("report", new byte[7]);

@@ -51,6 +51,10 @@ public final class BackupSetup {
     private static final Duration SILENT_AFTER = TTL.dividedBy(2);
 
     private static final Duration OWNERS_JOIN_WITHIN = Duration.ofSeconds(5);
+
+    /** An application creates its buckets as it starts. One that is missing for longer may be mistyped. */
+    private static final Duration CREATED_WITHIN = Duration.ofSeconds(10);
+
     static final Duration LOOK_EVERY = Duration.ofMillis(500);
     private static final Duration RETRY_AFTER = Duration.ofSeconds(3);
     private static final Logger log = LoggerFactory.getLogger(BackupSetup.class);
@@ -129,10 +133,11 @@ public final class BackupSetup {
                 clock.pause(isOfCluster(failure) ? LOOK_EVERY : RETRY_AFTER);
             }
         }
+        long createdAtNanos = clock.after(CREATED_WITHIN);
         while (plan.backup().isPresent() && !host.hasLeftCluster()) {
             try {
                 List<String> missing = declareMirrors(plan.backup().get());
-                host.lacksMirrors("");
+                host.lacksMirrors(missing.isEmpty() || !clock.isDue(createdAtNanos) ? "" : warnOfMissing(missing));
                 if (missing.isEmpty()) {
                     break;
                 }
@@ -145,6 +150,16 @@ public final class BackupSetup {
         if (ended.isPresent()) {
             new LeftOutFiles(environment, host, ended.get()).awaitReturn();
         }
+    }
+
+    private String warnOfMissing(List<String> buckets) {
+        String text = "the backup names the buckets " + String.join(", ", buckets)
+                + ", which do not exist. Create them, or correct their names";
+        if (!text.equals(logged)) {
+            logged = text;
+            log.warn("{}", text);
+        }
+        return text;
     }
 
     static void requireRunning(Exception failure) throws InterruptedException {
