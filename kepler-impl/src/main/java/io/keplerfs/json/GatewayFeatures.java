@@ -20,11 +20,20 @@ public record GatewayFeatures(boolean appends, boolean paths) {
 
     /** Ignores the words of newer releases. */
     public static GatewayFeatures parse(@Nullable String header) {
-        List<String> words = header == null ? List.of() : List.of(header.split(" ", -1));
+        List<String> words = wordsOf(header);
         return new GatewayFeatures(words.contains("appends"), words.contains("paths"));
     }
 
+    /** Whether the gateway answers in frames if it is asked to. */
+    public static boolean hasFrames(@Nullable String header) {
+        return wordsOf(header).contains("frames");
+    }
+
+    private static List<String> wordsOf(@Nullable String header) {
+        return header == null ? List.of() : List.of(header.split(" ", -1));
+    }
+
     public String asHeader() {
-        return ((appends ? "appends " : "") + (paths ? "paths" : "")).strip();
+        return (appends ? "appends " : "") + (paths ? "paths " : "") + "frames";
     }
 }

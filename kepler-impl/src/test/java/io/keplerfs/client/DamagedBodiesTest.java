@@ -322,11 +322,21 @@ class DamagedBodiesTest {
         assertThat(remoteFixed.get("large")).isEqualTo(LARGE);
     }
 
+    @Test
+    void aProxyCannotTurnTheChecksOff() {
+        proxy.heads = head -> head.removeHeader(Frames.HEADER);
+
+        assertThatThrownBy(() -> remoteFixed.get("large"))
+                .isInstanceOf(UnavailableException.class)
+                .hasMessageContaining("pass the header " + Frames.HEADER);
+    }
+
     /** The node gets no header that the last release would ignore, and a parameter that it refuses where that release would. */
     @ParameterizedTest
     @EnumSource
     void anOlderGatewayStoresTheSame(Write write) throws IOException {
         List<HttpUrl> refused = new CopyOnWriteArrayList<>();
+        proxy.droppedResponseHeader = "x-kepler-features";
         proxy.heads = head -> {
             HttpUrl url = head.build().url();
             if ("none".equals(url.queryParameter("notes"))) {

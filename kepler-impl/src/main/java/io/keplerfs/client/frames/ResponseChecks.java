@@ -1,5 +1,7 @@
 package io.keplerfs.client.frames;
 
+import java.net.ProtocolException;
+import io.keplerfs.json.GatewayFeatures;
 import io.keplerfs.base.wire.Frames;
 import java.io.IOException;
 import java.time.Duration;
@@ -38,7 +40,10 @@ public final class ResponseChecks implements Interceptor {
 
         // Either header is enough, so that frames cannot pass for content behind a proxy that drops one.
         if (response.header(Frames.HEADER) == null && (encoding == null || !encoding.endsWith(Frames.ENCODING))) {
-            if (response.header(gatewayHeader) != null) {
+            if (GatewayFeatures.hasFrames(response.header(GatewayFeatures.HEADER))) {
+                response.close();
+                throw new ProtocolException("the response has no checksums. Let every proxy pass the header " + Frames.HEADER);
+            } else if (response.header(gatewayHeader) != null) {
                 olderUntilNanos = nanoClock.getAsLong() + OLDER_GATEWAY_REMEMBERED.toNanos();
             }
             return response;
