@@ -1,5 +1,6 @@
 package io.keplerfs.cli.processes;
 
+import java.util.concurrent.atomic.AtomicInteger;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -56,17 +57,18 @@ class MergeIT {
                     .start();
         }
 
-        for (Daemon daemon : daemons.subList(1, 3)) {
-            await(daemon.label() + " asks for the command, and takes it")
-                    .atMost(Daemons.PATIENCE)
-                    .failFast(daemon::requireRunning)
-                    .ignoreExceptions()
-                    .until(() -> {
-                        try (KeplerCluster cluster = daemon.connect()) {
-                            return MergeAdvice.follow(cluster);
-                        }
-                    });
-        }
+        // The first merge can end the cluster that the second command has named. Health then asks again.
+        AtomicInteger commands = new AtomicInteger();
+        await("the commands that health asks for make one cluster")
+                .atMost(Daemons.PATIENCE)
+                .ignoreExceptions()
+                .until(() -> {
+                    try (KeplerCluster cluster = daemons.get(0).connect()) {
+                        commands.addAndGet(MergeAdvice.follow(cluster) ? 1 : 0);
+                        return cluster.status().members().stream().filter(member -> member.owner()).count() == 3;
+                    }
+                });
+        assertThat(commands).hasValueGreaterThanOrEqualTo(2);
         for (Daemon daemon : daemons) {
             await(daemon.label() + " has everything")
                     .atMost(Daemons.PATIENCE)

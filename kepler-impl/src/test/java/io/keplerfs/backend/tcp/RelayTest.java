@@ -129,7 +129,7 @@ class RelayTest {
             KeplerNode node = KeplerNode.start(KeplerOptions.local(label, directory.resolve(label))
                     .clusterSecrets(secrets)
                     .advertiseHost(Relay.HOST)
-                    .httpPort(KeplerOptions.NO_HTTP)
+                    .gossipPort(0)
                     .fsync(false)
                     .seeds(nodes.stream()
                             .map(seed -> Relay.HOST + ":" + seed.address().gossipPort())

@@ -103,8 +103,7 @@ class InputsTest {
 
     @Test
     void noGrantLetsAnAnonymousCallerCopyOrBeginAnUpload() {
-        ANONYMOUS
-                .put(bucket + "/open")
+        ANN.put(bucket + "/open")
                 .header("x-amz-acl", "public-read")
                 .send()
                 .isOk();
