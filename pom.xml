@@ -74,6 +74,7 @@
     <h2.version>2.6.260</h2.version>
     <postgresql.version>42.7.15</postgresql.version>
     <mariadb.version>4.0.0</mariadb.version>
+    <mysql.version>9.7.0</mysql.version>
     <sshd.version>2.20.1</sshd.version>
     <lucene.version>9.12.3</lucene.version>
     <reactor.version>3.9.1</reactor.version>

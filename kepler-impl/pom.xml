@@ -121,6 +121,22 @@
       </plugin>
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
+        <artifactId>maven-failsafe-plugin</artifactId>
+        <configuration>
+          <!-- Only integration tests get the driver of MySQL, and without the thread that it starts in each JVM that uses JDBC. -->
+          <additionalClasspathDependencies>
+            <dependency>
+              <groupId>com.mysql</groupId><artifactId>mysql-connector-j</artifactId><version>${mysql.version}</version>
+              <exclusions><exclusion><groupId>*</groupId><artifactId>*</artifactId></exclusion></exclusions>
+            </dependency>
+          </additionalClasspathDependencies>
+          <systemPropertyVariables>
+            <com.mysql.cj.disableAbandonedConnectionCleanup>true</com.mysql.cj.disableAbandonedConnectionCleanup>
+          </systemPropertyVariables>
+        </configuration>
+      </plugin>
+      <plugin>
+        <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-enforcer-plugin</artifactId>
         <executions>
           <execution>

@@ -3,11 +3,9 @@ package io.keplerfs.jdbc;
 import io.keplerfs.text.Excerpt;
 import java.sql.Array;
 import java.sql.Connection;
-import java.sql.ResultSet;
 import java.sql.ResultSetMetaData;
 import java.sql.SQLException;
 import java.sql.SQLWarning;
-import java.sql.Statement;
 import java.sql.Types;
 import java.time.Duration;
 import java.util.Objects;
@@ -39,13 +37,11 @@ final class KeyQuery implements KeysInUse.Source {
     /** The start of an application waits for the check. */
     private static final Duration CHECK_TIMEOUT = Duration.ofSeconds(3);
 
-    private static final int ROWS_PER_FETCH = 1000;
-
     /** With this warning MariaDB ends a query at its {@code LIMIT ROWS EXAMINED}, and returns what it has. */
     private static final int INCOMPLETE_RESULT = 1931;
 
-    private interface Reader {
-        void read(ResultSet rows) throws SQLException;
+    private interface Work {
+        void run(QuerySession session) throws SQLException;
     }
 
     private final DataSource database;
@@ -72,31 +68,36 @@ final class KeyQuery implements KeysInUse.Source {
         }
     }
 
-    /** Runs the query without reading its rows. */
+    /** Lets the database check the query, and asks for no rows. */
     void check() throws SQLException {
-        run(CHECK_TIMEOUT, rows -> {});
+        run(CHECK_TIMEOUT, session -> session.check(sql));
     }
 
     /** Every column counts, because a query of two would otherwise give the files of the second away. */
     @Override
     public void forEach(Consumer<@Nullable String> keys) throws SQLException {
-        run(TIMEOUT, rows -> {
-            ResultSetMetaData columns = rows.getMetaData();
-            boolean[] isArray = new boolean[columns.getColumnCount()];
-            for (int column = 0; column < isArray.length; column++) {
-                isArray[column] = columns.getColumnType(column + 1) == Types.ARRAY;
-            }
-            while (rows.next()) {
-                for (int column = 0; column < isArray.length; column++) {
-                    if (isArray[column]) {
-                        elements(rows.getArray(column + 1), keys);
-                    } else {
-                        keys.accept(rows.getString(column + 1));
+        run(
+                TIMEOUT,
+                session -> session.read(sql, rows -> {
+                    ResultSetMetaData columns = rows.getMetaData();
+                    boolean[] isArray = new boolean[columns.getColumnCount()];
+                    for (int column = 0; column < isArray.length; column++) {
+                        isArray[column] = columns.getColumnType(column + 1) == Types.ARRAY;
                     }
-                }
-            }
-            requireComplete(rows.getWarnings());
-        });
+                    long count = 0;
+                    while (rows.next()) {
+                        count++;
+                        for (int column = 0; column < isArray.length; column++) {
+                            if (isArray[column]) {
+                                elements(rows.getArray(column + 1), keys);
+                            } else {
+                                keys.accept(rows.getString(column + 1));
+                            }
+                        }
+                    }
+                    requireComplete(rows.getWarnings());
+                    return count;
+                }));
     }
 
     /** The elements of an array may be arrays, as those of {@code array_agg} over a column of arrays are. */
@@ -120,10 +121,10 @@ final class KeyQuery implements KeysInUse.Source {
         }
     }
 
-    private void run(Duration timeout, Reader reader) throws SQLException {
+    private void run(Duration timeout, Work work) throws SQLException {
         try (Connection connection = database.getConnection();
-                QuerySession session = new QuerySession(connection)) {
-            session.begin(timeout);
+                QuerySession session = new QuerySession(connection, timeout)) {
+            session.begin();
             String fixed = schema;
             if (fixed == null) {
                 schema = session.schema();
@@ -131,17 +132,10 @@ final class KeyQuery implements KeysInUse.Source {
                 session.useSchema(fixed);
             }
             session.requirePrimary();
-            try (Statement statement = connection.createStatement()) {
-                if (statement.getMaxRows() != 0) {
-                    statement.setMaxRows(0);
-                }
-                // The driver of MySQL reads all rows at once with any other number.
-                boolean isMySqlDriver = connection.getMetaData().getDriverName().startsWith("MySQL Connector");
-                statement.setFetchSize(isMySqlDriver ? Integer.MIN_VALUE : ROWS_PER_FETCH);
-                session.limitTime(statement, timeout);
-                try (ResultSet rows = statement.executeQuery(sql)) {
-                    reader.read(rows);
-                }
+            try {
+                work.run(session);
+            } catch (SQLException failed) {
+                throw session.withAdvice(failed);
             }
         }
     }

@@ -27,7 +27,7 @@ final class Transactions {
             T result = statement.run();
             connection.commit();
             return result;
-        } catch (SQLException | RuntimeException failed) {
+        } catch (SQLException | RuntimeException | Error failed) {
             try {
                 connection.rollback();
             } catch (SQLException broken) {

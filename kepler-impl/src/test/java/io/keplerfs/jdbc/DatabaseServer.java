@@ -15,6 +15,14 @@ public record DatabaseServer(Process script, String url, String pid) {
         return start("../.ci/with-mariadb", "echo \"$MARIADB_URL\"; echo");
     }
 
+    static DatabaseServer pgBouncer() throws Exception {
+        return start("../.ci/with-pgbouncer", "echo \"$PGBOUNCER_URL\"; echo");
+    }
+
+    static DatabaseServer mySql() throws Exception {
+        return start("../.ci/with-mysql", "echo \"$MYSQL_URL\"; echo");
+    }
+
     private static DatabaseServer start(String script, String print) throws Exception {
         assumeTrue(
                 OS.LINUX.isCurrentOs()

@@ -518,7 +518,9 @@ class SweptRowsIT {
                     case "getConnection" -> wrap(Connection.class, (Connection) result);
                     case "createStatement" -> wrap(Statement.class, (Statement) result);
                     case "executeQuery" ->
-                        query.equals(arguments[0]) ? wrap(ResultSet.class, (ResultSet) result) : result;
+                        query.equals(arguments[0]) || arguments[0].toString().startsWith("FETCH ")
+                                ? wrap(ResultSet.class, (ResultSet) result)
+                                : result;
                     default -> result;
                 };
             });
