@@ -33,7 +33,7 @@ final class QuerySession implements AutoCloseable {
     /** PostgreSQL has this one state for a missing right and for a policy that would hide rows. */
     private static final String INSUFFICIENT_PRIVILEGE = "42501";
 
-    /** MySQL and MariaDB have accepted the query, but show the plan of a view only to a user with further rights. */
+    /** MySQL and MariaDB explain a view only to a user with further rights. A mistake in the query may then show only in a sweep. */
     private static final int VIEW_NOT_EXPLAINED = 1345;
 
     interface Reader {
@@ -74,16 +74,17 @@ final class QuerySession implements AutoCloseable {
         if (!commitsItself) {
             connection.rollback(); // Some pools pass on an open transaction, with its old snapshot.
         }
-        if (!isPostgres() && !isMySql()) {
+        resets.push(() -> connection.setAutoCommit(commitsItself));
+        if (isPostgres()) {
+            // With autosave=always, older drivers begin with a savepoint, after which the level cannot change.
+            connection.setAutoCommit(true);
+            execute("BEGIN ISOLATION LEVEL READ COMMITTED");
+        } else if (!isMySql()) {
             readCommittedUntilClose();
         }
-        if (commitsItself) {
-            connection.setAutoCommit(false);
-            resets.push(() -> connection.setAutoCommit(true));
-        }
+        connection.setAutoCommit(false);
         resets.push(connection::rollback);
         if (isPostgres()) {
-            execute("SET TRANSACTION ISOLATION LEVEL READ COMMITTED");
             execute("SET LOCAL row_security = off"); // A policy then fails the query, instead of hiding rows.
         } else if (isMySql()) {
             // The level is for the next transaction, which would be the application's if the query began none.
