@@ -458,7 +458,7 @@ public final class ClusterFounding implements ClusterEntry {
             askForRelease(other.id());
         }
         if (theirId != null && wouldJoin(theirId, other, theirs) && askedToJoin.add(other.id())) {
-            loop.when(views.releases().ask(other.id()), (release, failure) -> {
+            loop.when(currentRelease(other.id()), (release, failure) -> {
                 askedToJoin.remove(other.id());
                 Optional<String> older = views.releases().behind(other.id()).map(LevelLift::withWays);
                 if (older.isPresent()) {
@@ -511,6 +511,12 @@ public final class ClusterFounding implements ClusterEntry {
         if (asked == null || (asked.isDone() && views.releases().of(node).isEmpty())) {
             releasesMet.put(node, views.releases().ask(node));
         }
+    }
+
+    /** Shares the question that is under way. An earlier answer may be from before an update. */
+    private CompletableFuture<Optional<Release>> currentRelease(NodeId node) {
+        CompletableFuture<Optional<Release>> asked = releasesMet.get(node);
+        return asked == null || asked.isDone() ? views.releases().ask(node) : asked;
     }
 
     private static boolean isBelow(UUID theirId, @Nullable UUID myId) {

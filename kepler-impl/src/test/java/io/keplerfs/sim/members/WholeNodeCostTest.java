@@ -17,6 +17,7 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.stream.IntStream;
+import java.util.stream.LongStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -32,11 +33,16 @@ class WholeNodeCostTest {
     private record Cost(long requests, long rows) {}
 
     private static final class Cluster {
-        private final ClustersApart world = new ClustersApart(1, List.of());
+        private final ClustersApart world;
         private long rows;
 
-        /** Each file has one chunk. */
         Cluster(int size, int files) {
+            this(1, size, files);
+        }
+
+        /** Each file has one chunk. */
+        Cluster(long seed, int size, int files) {
+            world = new ClustersApart(seed, List.of());
             IntStream.range(0, size).forEach(number -> add());
             pass();
             Bucket bucket = world.await(world.nodes.get(0).cluster().createBucketAsync(World.BUCKET));
@@ -146,17 +152,26 @@ class WholeNodeCostTest {
         assertThat(slower - slow).isLessThan(files);
     }
 
+    /** It takes the median, because a periodic request that meets the change of the view is refused, and costs some more. */
     @ParameterizedTest
     @ValueSource(ints = {4, 12, 36})
     void aJoinCostsAFewRequestsPerNode(int size) {
-        Cluster cluster = new Cluster(size, 0);
+        long[] joins = LongStream.rangeClosed(1, 3)
+                .map(seed -> requestsOfJoin(seed, size))
+                .sorted()
+                .toArray();
+
+        // The new member also scans the records of buckets, and reads the only one, at their owners.
+        assertThat(joins[1]).isLessThan(19L * size + 3 * World.REPLICATION);
+    }
+
+    private static long requestsOfJoin(long seed, int size) {
+        Cluster cluster = new Cluster(seed, size, 0);
         long withJoin = cluster.of(Cluster::add).requests();
         long idle = cluster.of(nothing -> {}).requests();
         long join = withJoin - idle;
         System.out.println(
                 size + " nodes and a new one: " + idle + " requests while idle, and " + join + " more for a join");
-
-        // The new member also scans the records of buckets, and reads the only one, at their owners.
-        assertThat(join).isLessThan(20L * size + 2 * World.REPLICATION);
+        return join;
     }
 }
