@@ -27,7 +27,7 @@ class ViewCostTest {
         assertThat(join.offers()).isLessThan(8L * size);
         assertThat(join.pulls()).isLessThanOrEqualTo(2L * size);
         long movedBytes = cluster.movedFiles() * ViewCosts.VALUE_BYTES;
-        assertThat(join.pullBytes()).isBetween(2 * movedBytes, 4 * movedBytes);
+        assertThat(join.pullBytes()).isBetween(movedBytes, 2 * movedBytes);
     }
 
     @ParameterizedTest

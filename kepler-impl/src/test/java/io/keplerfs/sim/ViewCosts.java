@@ -2,6 +2,7 @@ package io.keplerfs.sim;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.keplerfs.base.wire.FormatLevel;
 import io.keplerfs.base.wire.WireWriter;
 import io.keplerfs.cluster.register.value.ChangeFunction;
 import io.keplerfs.cluster.rpc.MessageKind;
@@ -49,14 +50,16 @@ final class ViewCosts implements ViewNode.World {
         keys = IntStream.range(0, files)
                 .mapToObj(shard -> new RegisterKey("photos", shard, "sunset.jpg"))
                 .toList();
+        // At a lower level, a node would take its store for that of an older release, and learn no view before a lift.
         first = new View(
-                new UUID(7, 7),
-                ViewSimulation.REPLICATION,
-                1,
-                IntStream.range(0, size)
-                        .mapToObj(ViewCosts::info)
-                        .map(ViewMember::of)
-                        .toList());
+                        new UUID(7, 7),
+                        ViewSimulation.REPLICATION,
+                        1,
+                        IntStream.range(0, size)
+                                .mapToObj(ViewCosts::info)
+                                .map(ViewMember::of)
+                                .toList())
+                .at(FormatLevel.NEWEST);
         WireWriter out = new WireWriter();
         first.write(out);
         byte[] ownership =
@@ -145,7 +148,7 @@ final class ViewCosts implements ViewNode.World {
                 requests.getOrDefault(MessageKind.VIEW_OFFER, 0L),
                 network.bytes(MessageKind.VIEW_OFFER) - offerBytes,
                 requests.getOrDefault(MessageKind.SYNC_PULL, 0L),
-                network.bytes(MessageKind.SYNC_PULL),
+                network.bytes(MessageKind.SYNC_PULL) + network.bytes(MessageKind.SYNC_VALUES),
                 (loop.nowNanos() - began) / 1_000_000);
     }
 
