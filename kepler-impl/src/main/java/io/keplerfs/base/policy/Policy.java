@@ -1,5 +1,6 @@
 package io.keplerfs.base.policy;
 
+import com.google.common.collect.Maps;
 import com.google.gson.JsonArray;
 import com.google.gson.JsonElement;
 import com.google.gson.JsonObject;
@@ -9,6 +10,7 @@ import com.google.gson.JsonSyntaxException;
 import io.keplerfs.base.wire.JsonTrees;
 import io.keplerfs.base.wire.StrictJson;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Stream;
 
@@ -138,14 +140,36 @@ public final class Policy {
         return isPublic;
     }
 
+    /** The policy with each statement of the other one that denies. It is the same text if it has them all. Both must parse. */
+    public static String withDenialsOf(String policy, String other) {
+        JsonObject json = JsonTrees.parse(policy).getAsJsonObject();
+        List<JsonObject> own = PolicyJson.statementsIn(json);
+        List<Map<String, JsonElement>> rules =
+                own.stream().map(Policy::withoutName).toList();
+        JsonArray all = new JsonArray();
+        own.forEach(all::add);
+        PolicyJson.statementsIn(JsonTrees.parse(other).getAsJsonObject()).stream()
+                .filter(statement -> isDenial(statement) && !rules.contains(withoutName(statement)))
+                .forEach(all::add);
+        json.add("Statement", all);
+        return all.size() == own.size() ? policy : json.toString();
+    }
+
+    private static Map<String, JsonElement> withoutName(JsonObject statement) {
+        return Maps.filterKeys(JsonTrees.members(statement), element -> !element.equals("Sid"));
+    }
+
+    private static boolean isDenial(JsonObject statement) {
+        return new JsonPrimitive("Deny").equals(statement.get("Effect"));
+    }
+
     /** A policy that allows something, without those statements. Empty if it denies nothing. */
     public static Optional<String> denialsOf(String policy) {
         try {
             if (JsonTrees.parse(policy) instanceof JsonObject json && json.get("Statement") instanceof JsonArray all) {
                 JsonArray denials = new JsonArray();
                 for (JsonElement one : all) {
-                    if (one instanceof JsonObject statement
-                            && new JsonPrimitive("Deny").equals(statement.get("Effect"))) {
+                    if (one instanceof JsonObject statement && isDenial(statement)) {
                         denials.add(statement);
                     }
                 }

@@ -48,8 +48,14 @@ final class PolicyJson {
         if (policy.has("Version") && !VERSIONS.contains(text(policy.get("Version"), "Version"))) {
             throw new MalformedPolicyException("Version must be 2012-10-17");
         }
+        return statementsIn(policy).stream()
+                .map(statement -> statement(bucket, statement))
+                .toList();
+    }
+
+    static List<JsonObject> statementsIn(JsonObject policy) {
         return oneOrMore(required(policy, "Statement"), "Statement").stream()
-                .map(statement -> statement(bucket, object(statement, "a statement")))
+                .map(statement -> object(statement, "a statement"))
                 .toList();
     }
 

@@ -17,6 +17,7 @@ import io.keplerfs.text.S3Notes;
 import io.keplerfs.text.Xml;
 import java.time.Instant;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
@@ -125,6 +126,41 @@ public final class BucketRules {
                 .filter(check -> isTrueOrUnreadable(check.getValue()))
                 .map(Map.Entry::getKey)
                 .collect(Collectors.toUnmodifiableSet());
+    }
+
+    /** The {@linkplain #protectiveNotes protective notes} of the other bucket that protect in some way in which this one does not. */
+    public Set<String> weakerThan(BucketRules other) {
+        Map<String, BooleanSupplier> checks = Map.of(
+                S3Notes.LOCK,
+                        () -> retention
+                                .get()
+                                .filter(own -> own.covers(other.retention.get().orElseThrow()))
+                                .isEmpty(),
+                S3Notes.BLOCK, () -> !block().union(other.block()).equals(block()),
+                S3Notes.OWNERSHIP, () -> ownership().aclsCount(),
+                S3Notes.POLICY, () -> !hasDenialsOf(other));
+        return checks.entrySet().stream()
+                .filter(check -> other.protectiveNotes().contains(check.getKey()))
+                .filter(check -> !Objects.equals(notes.get(check.getKey()), other.notes.get(check.getKey())))
+                .filter(check -> isTrueOrUnreadable(check.getValue()))
+                .map(Map.Entry::getKey)
+                .collect(Collectors.toUnmodifiableSet());
+    }
+
+    private boolean hasDenialsOf(BucketRules other) {
+        return policyWithDenialsOf(other).equals(Optional.ofNullable(notes.get(S3Notes.POLICY)));
+    }
+
+    /** The text of the policy, with the statements of the other bucket that deny. Empty if there is no statement. */
+    public Optional<String> policyWithDenialsOf(BucketRules other) {
+        Optional<String> own = Optional.ofNullable(notes.get(S3Notes.POLICY));
+        String theirs = other.notes.get(S3Notes.POLICY);
+        if (theirs == null || !other.policy(Policy.ANY_BUCKET).denies()) {
+            return own;
+        } else if (policy(Policy.ANY_BUCKET).isEmpty()) {
+            return other.policy(Policy.ANY_BUCKET).grants() ? Policy.denialsOf(theirs) : Optional.of(theirs);
+        }
+        return own.map(text -> Policy.withDenialsOf(text, theirs));
     }
 
     private static boolean isTrueOrUnreadable(BooleanSupplier check) {

@@ -58,6 +58,15 @@ public record DefaultRetention(Hold.Mode mode, Period period) {
         return number.intValue();
     }
 
+    /** Whether this retention is as strict as the other, and as long. */
+    boolean covers(DefaultRetention other) {
+        return (mode == other.mode || mode == Hold.Mode.COMPLIANCE) && days() >= other.days();
+    }
+
+    private int days() {
+        return period.getYears() * (MAX_DAYS / MAX_YEARS) + period.getDays();
+    }
+
     Hold applyTo(Hold hold, Instant written) {
         return hold.withRetention(
                 mode, written.atOffset(ZoneOffset.UTC).plus(period).toInstant());

@@ -29,7 +29,7 @@ public record PublicAccessBlock(
         return new PublicAccessBlock(blocksAcls, true, blocksPolicy, restrictsPolicy);
     }
 
-    PublicAccessBlock union(PublicAccessBlock other) {
+    public PublicAccessBlock union(PublicAccessBlock other) {
         return new PublicAccessBlock(
                 blocksAcls || other.blocksAcls,
                 ignoresAcls || other.ignoresAcls,

@@ -1,13 +1,14 @@
 package io.keplerfs.files.commit;
 
-import com.google.common.collect.Sets;
+import com.google.gson.JsonParseException;
 import io.keplerfs.BucketSettings;
 import io.keplerfs.BucketSettings.Versioning;
 import io.keplerfs.admin.Quota;
-import io.keplerfs.base.policy.Policy;
+import io.keplerfs.base.policy.MalformedPolicyException;
 import io.keplerfs.base.rules.BucketRules;
 import io.keplerfs.files.format.BucketRecord;
 import io.keplerfs.text.KeyNames;
+import io.keplerfs.text.MalformedXmlException;
 import io.keplerfs.text.S3Notes;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -35,10 +36,7 @@ final class Protections {
         if (wanted.holds() && !present.holds()) {
             lacking.add("holds");
         }
-        Sets.difference(
-                        BucketRules.of(wanted).protectiveNotes(),
-                        BucketRules.of(present).protectiveNotes())
-                .stream()
+        BucketRules.of(present).weakerThan(BucketRules.of(wanted)).stream()
                 .sorted()
                 .forEach(note -> lacking.add("the protection of the note " + note));
         return lacking;
@@ -48,9 +46,9 @@ final class Protections {
     static BucketRecord added(BucketRecord former, BucketRecord merged) {
         BucketSettings settings = merged.settings();
         for (String note : lackingNotes(former.settings(), settings)) {
-            String value = former.settings().notes().get(note);
-            if (value != null) {
-                settings = settings.withNote(note, value);
+            Optional<String> value = stricter(note, former.settings(), merged.settings());
+            if (value.isPresent()) {
+                settings = settings.withNote(note, value.get());
             }
         }
         return merged.with(settings)
@@ -60,12 +58,7 @@ final class Protections {
     }
 
     private static Set<String> lackingNotes(BucketSettings former, BucketSettings merged) {
-        BucketRules rules = BucketRules.of(former);
-        Set<String> lacking = new HashSet<>(rules.protectiveNotes());
-        lacking.removeAll(BucketRules.of(merged).protectiveNotes());
-        if (merged.notes().containsKey(S3Notes.POLICY) || mayGrant(rules)) {
-            lacking.remove(S3Notes.POLICY);
-        }
+        Set<String> lacking = new HashSet<>(BucketRules.of(merged).weakerThan(BucketRules.of(former)));
         // This note may also do nothing but refuse some kinds of encryption.
         if (!merged.notes().containsKey(S3Notes.ENCRYPTION)
                 || (merged.encryptionKey().isEmpty() && former.encryptionKey().isPresent())) {
@@ -74,12 +67,22 @@ final class Protections {
         return lacking;
     }
 
-    /** A policy that does not parse must not hold up the merge. */
-    private static boolean mayGrant(BucketRules rules) {
+    /** The value that a lacking note gets. Empty if it stays as it is, because a note that does not parse must not hold up the merge. */
+    private static Optional<String> stricter(String note, BucketSettings former, BucketSettings merged) {
+        BucketRules theirs = BucketRules.of(former);
+        BucketRules ours = BucketRules.of(merged);
         try {
-            return rules.policy(Policy.ANY_BUCKET).grants();
-        } catch (RuntimeException unreadable) {
-            return true;
+            if (note.equals(S3Notes.POLICY)) {
+                return ours.policyWithDenialsOf(theirs);
+            } else if (!theirs.weakerThan(ours).contains(note)) {
+                return Optional.ofNullable(former.notes().get(note));
+            }
+            // A mix of two retentions could lock files for longer than either side has wanted.
+            return note.equals(S3Notes.BLOCK)
+                    ? Optional.of(ours.block().union(theirs.block()).toXml().toString())
+                    : Optional.empty();
+        } catch (MalformedXmlException | MalformedPolicyException | JsonParseException unreadable) {
+            return Optional.empty();
         }
     }
 

@@ -9,6 +9,8 @@ import io.keplerfs.Conflicts;
 import io.keplerfs.ListOptions;
 import io.keplerfs.admin.ClusterAdmin;
 import io.keplerfs.admin.Quota;
+import io.keplerfs.base.rules.BucketRules;
+import io.keplerfs.base.rules.PublicAccessBlock;
 import io.keplerfs.sim.whole.ClustersApart;
 import io.keplerfs.sim.whole.WholeNode;
 import io.keplerfs.sim.whole.World;
@@ -85,13 +87,39 @@ class AccidentalClusterTest {
         }
     }
 
-    @Test
-    void aPolicyThatAlsoGrantsDoesNotReachTheFilesOfTheLargerCluster() {
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void onlyTheDenialsOfAPolicyReachTheFilesOfTheLargerCluster(boolean bothHaveOne) {
+        if (bothHaveOne) {
+            set(
+                    in(0),
+                    BucketSettings.DEFAULTS.withNote(
+                            S3Notes.POLICY, POLICY.formatted("").replace("DeleteObject", "PutObjectAcl")));
+        }
         set(in(1), BucketSettings.DEFAULTS.withNote(S3Notes.POLICY, POLICY.formatted(GRANT)));
+        apart.put(in(0), "large", LOG);
+        apart.put(in(1), "small", LOG);
 
         merge();
 
-        assertThat(bucketAt(in(0)).settings().notes()).doesNotContainKey(S3Notes.POLICY);
+        String policy = bucketAt(in(0)).settings().notes().getOrDefault(S3Notes.POLICY, "");
+        assertThat(policy).contains("s3:DeleteObject").doesNotContain("Allow");
+        assertThat(policy.contains("s3:PutObjectAcl")).isEqualTo(bothHaveOne);
+    }
+
+    @Test
+    void theBucketBlocksWhatEitherHasBlocked() {
+        set(in(0), blocking(new PublicAccessBlock(true, true, false, false)));
+        set(in(1), blocking(new PublicAccessBlock(false, false, true, true)));
+
+        merge();
+
+        assertThat(BucketRules.of(bucketAt(in(0)).settings()).block())
+                .isEqualTo(new PublicAccessBlock(true, true, true, true));
+    }
+
+    private static BucketSettings blocking(PublicAccessBlock block) {
+        return BucketSettings.DEFAULTS.withNote(S3Notes.BLOCK, block.toXml().toString());
     }
 
     @ParameterizedTest
