@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.keplerfs.KeplerCluster;
+import io.keplerfs.admin.MergeAdvice;
 import io.keplerfs.cli.daemon.FreePorts;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -12,7 +13,9 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
+import java.util.UUID;
 import java.util.concurrent.TimeUnit;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -67,11 +70,28 @@ final class RecoveryPage implements AutoCloseable {
             Matcher node = NODE.matcher(line);
             if (node.matches()) {
                 start(node.group(1), home.resolve(node.group(2)));
+            } else if (line.startsWith("kepler merge ")) {
+                output.append(shell(line.replace("CLUSTER", advisedCluster().toString())));
             } else {
                 output.append(shell(line));
             }
         }
         return output.toString();
+    }
+
+    /** The cluster with which the first node advises a merge. */
+    private UUID advisedCluster() {
+        return await("the first node advises a merge")
+                .atMost(Daemons.PATIENCE)
+                .ignoreExceptions()
+                .until(
+                        () -> {
+                            try (KeplerCluster cluster = daemons.a().connect()) {
+                                return MergeAdvice.in(cluster.status().health());
+                            }
+                        },
+                        Optional::isPresent)
+                .orElseThrow();
     }
 
     private void start(String label, Path directory) throws IOException {

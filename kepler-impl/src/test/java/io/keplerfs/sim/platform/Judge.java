@@ -140,6 +140,7 @@ final class Judge {
         splitEndNanos = Long.MAX_VALUE;
         world.count("second cluster");
         if (isTableBlank || isFormerClusterBack) {
+            callOperator();
             return;
         }
         platform.wanted().stream()
@@ -185,6 +186,12 @@ final class Judge {
     /** Is told that a forgotten cluster returns. */
     void expectSecondCluster() {
         isFormerClusterBack = true;
+        callOperator();
+    }
+
+    /** Two clusters that both have files need the command to merge. In all other runs, the instances get no help. */
+    private void callOperator() {
+        world.mergeOperator.watched = platform::running;
     }
 
     boolean hasJoined(Instance instance) {
