@@ -98,6 +98,7 @@ class LayersTest {
             entry("files.admission", "NodeBudget"),
             entry("files.context", "ApplicationCalls CallGate CallWatcher NodeContext StartupWait"),
             entry("files.expiry", "LifecycleRounds RuleSource"),
+            entry("files.format", "SettingDigests"),
             entry("files.lookup", "SalvagedVersion SalvagedVersionReader"),
             entry("follow.backup", "BackupEnvironment BackupFlush BackupPlan BackupSetup RestoreRecord"),
             entry("follow.mirror", "SourceNode"),

@@ -1,6 +1,7 @@
 package io.keplerfs.cluster.view;
 
 import io.keplerfs.base.async.Loop;
+import io.keplerfs.cluster.view.MergeOrders.Joiner;
 import io.keplerfs.spi.ClusterCard;
 import io.keplerfs.spi.MemberInfo;
 import io.keplerfs.values.NodeId;
@@ -16,7 +17,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Makes two clusters with data one, after they were founded apart and have met. The smaller one joins the larger one,
- * unless it is what {@link Survivors} have forced. It takes no step unless {@link MergeOrders} allows that. Confined to the loop.
+ * unless it is what {@link Survivors} have forced, or {@link MergeOrders} names the one that joins. It takes no step unless that class
+ * allows it. Confined to the loop.
  *
  * <p>The members of a cluster agree on this as on any other view: the next view of the smaller cluster is the present view
  * of the larger one. That view must have a higher epoch, and the larger cluster must have agreed on it since both have met.
@@ -84,15 +86,23 @@ public final class ClusterMerge {
         loop.when(views.gossip().learnFrom(other.id()), (known, failure) -> {
             Ownership there = known == null ? null : known.ownership();
             UUID ours = views.clusterId().orElse(null);
-            if (known == null || there == null || there.hasEnded() || there.current().isBridge() || ours == null || !isApart(known.clusterId())) {
+            if (known == null
+                    || there == null
+                    || there.hasEnded()
+                    || there.current().isBridge()
+                    || ours == null
+                    || !isApart(known.clusterId())) {
                 comparing.remove(other.id());
                 return;
             }
             UUID theirs = there.current().clusterId();
-            loop.when(orders.allow(ours, theirs, other), (isAllowed, never) -> {
+            loop.when(orders.allow(ours, theirs, other), (joiner, never) -> {
                 comparing.remove(other.id());
-                if (Boolean.TRUE.equals(isAllowed) && !busy && views.clusterId().equals(Optional.of(ours))) {
-                    compare(there.current(), known.clusterMillis());
+                if (joiner != null
+                        && joiner != Joiner.NEITHER
+                        && !busy
+                        && views.clusterId().equals(Optional.of(ours))) {
+                    compare(there.current(), known.clusterMillis(), joiner);
                 }
                 compareAgain(theirs, other);
             });
@@ -101,7 +111,8 @@ public final class ClusterMerge {
 
     /** A member that was away can still call from a cluster that this node has left. It learns of the end, and needs no order. */
     private boolean isApart(UUID cluster) {
-        return !views.clusterId().equals(Optional.of(cluster)) && !views.former().contains(cluster);
+        return !views.clusterId().equals(Optional.of(cluster))
+                && !views.former().contains(cluster);
     }
 
     private void compareAgain(UUID theirs, MemberInfo other) {
@@ -114,7 +125,7 @@ public final class ClusterMerge {
         }
     }
 
-    private void compare(View theirs, long theirMillis) {
+    private void compare(View theirs, long theirMillis, Joiner joiner) {
         View ours = views.ownership().map(Ownership::newest).orElse(theirs);
         UUID cluster = ours.clusterId();
         if (cluster.equals(theirs.clusterId())) {
@@ -126,7 +137,7 @@ public final class ClusterMerge {
         }
         // The cluster of the survivors keeps its id, its cursors and its buckets, and most files need not move.
         boolean wasForced = theirs.lineage() > ours.lineage() && survivors.areOf(theirs.clusterId());
-        boolean weStay = !wasForced && staysBeside(ours, theirs);
+        boolean weStay = !wasForced && (joiner == Joiner.EITHER ? staysBeside(ours, theirs) : joiner == Joiner.THEIRS);
         if (!weStay && loop.time().millis() - theirMillis > MOST_AHEAD.toMillis()) {
             warn(theirs);
             return;
@@ -138,7 +149,10 @@ public final class ClusterMerge {
                     ? current.raisedAbove(theirs)
                     : current);
         } else if (!weStay && theirs.canFollow(ours)) {
-            log.info("{} of cluster {} is larger or earlier, so this cluster joins it", theirs, theirs.clusterId());
+            log.info(
+                    "{} of cluster {} is larger, earlier or has the files, so this cluster joins it",
+                    theirs,
+                    theirs.clusterId());
             agree(current -> current.clusterId().equals(cluster) && theirs.canFollow(current) ? theirs : current);
         }
     }
@@ -158,7 +172,7 @@ public final class ClusterMerge {
     private void warn(View theirs) {
         if (warnedOf.add(theirs.clusterId())) {
             log.warn(
-                    "cluster {} is larger, but this cluster does not join it: its time is more than {} hours ahead, because "
+                    "cluster {} would survive a merge, but this cluster does not join it: its time is more than {} hours ahead, because "
                             + "its founder had a wrong clock. Copy its files, and start its nodes with empty directories",
                     theirs.clusterId(),
                     MOST_AHEAD.toHours());

@@ -25,20 +25,22 @@ import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.function.Function;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Decides whether this cluster may merge with another one: an operator has ordered that in either of them, or one has no file.
- * Thread-safe.
+ * Decides whether this cluster may merge with another one: an operator has ordered that in either of them, or one has no file and no
+ * setting that the other lacks. A cluster without files is the one that joins, so that the files keep their settings. Thread-safe.
  *
  * <p>Only some nodes meet the other cluster. They tell all members, so that each one reports the meeting in its health, and takes the
  * order. Nothing is stored. An order ends when the clusters lose contact or all their nodes restart, and health then asks for it again.
  *
  * <pre>
  * request:  u8 kind | uuid cluster of the sender | uuid other cluster | optional (uuid node | text label) met there | bool orders
- * answer:   bool is ordered | bool is empty     of the member itself, or of the whole other cluster
+ * answer:   bool is ordered | bool is empty | list of long digest of a setting     of the member itself, or of the whole other cluster
  * </pre>
  */
 public final class MergeOrders {
@@ -54,8 +56,24 @@ public final class MergeOrders {
     private final Rpc rpc;
     private final Store store;
     private final Views views;
+    private final Function<Store.Snapshot, Set<Long>> settings;
     /** By the id of the other cluster. */
     private final Map<UUID, Meeting> meetings = new ConcurrentSkipListMap<>();
+
+    /** Which cluster may join the other one. */
+    enum Joiner {
+        NEITHER,
+        OURS,
+        THEIRS,
+        EITHER;
+
+        static Joiner of(boolean ours, boolean theirs) {
+            if (ours == theirs) {
+                return ours ? EITHER : NEITHER;
+            }
+            return ours ? OURS : THEIRS;
+        }
+    }
 
     /** A node of the other cluster. */
     private record Contact(NodeId id, String label) {}
@@ -81,12 +99,29 @@ public final class MergeOrders {
         }
     }
 
-    private record Answer(boolean isOrdered, boolean isEmpty) {
+    private record Answer(boolean isOrdered, boolean isEmpty, Set<Long> settings) {
         /** A node that is silent, or runs an older release, may have files. */
-        static final Answer UNKNOWN = new Answer(false, false);
+        static final Answer UNKNOWN = new Answer(false, false, Set.of());
+
+        static Answer read(WireReader in) {
+            return new Answer(in.bool(), in.bool(), Set.copyOf(in.list(WireReader::int64)));
+        }
+
+        WireWriter write() {
+            return new WireWriter()
+                    .bool(isOrdered)
+                    .bool(isEmpty)
+                    .list(settings.stream().sorted().toList(), WireWriter::int64);
+        }
+
+        boolean addsNothingTo(Answer other) {
+            return isEmpty && other.settings.containsAll(settings);
+        }
     }
 
-    public MergeOrders(Loop loop, Rpc rpc, Store store, Views views) {
+    /** @param settings returns a digest of each setting in the store that a merge could bring to another cluster */
+    public MergeOrders(Loop loop, Rpc rpc, Store store, Views views, Function<Store.Snapshot, Set<Long>> settings) {
+        this.settings = settings;
         this.loop = loop;
         this.rpc = rpc;
         this.store = store;
@@ -94,10 +129,7 @@ public final class MergeOrders {
         rpc.answer(
                 MessageKind.MERGE_ORDER,
                 (from, head, body) -> answer(Request.read(head))
-                        .thenApply(answer -> new WireWriter()
-                                .bool(answer.isOrdered())
-                                .bool(answer.isEmpty())
-                                .toMessage()));
+                        .thenApply(answer -> answer.write().toMessage()));
     }
 
     /** Orders the merge with that cluster, and completes when a member has the order. Refused unless the two clusters are in contact. */
@@ -106,8 +138,8 @@ public final class MergeOrders {
         if (views.former().contains(theirs)) {
             return completedFuture(null);
         } else if (ours.equals(theirs)) {
-            return failedFuture(new PreconditionFailedException(
-                    "this node is in cluster " + theirs + " already, or in none. Its health names the clusters that it can merge with"));
+            return failedFuture(new PreconditionFailedException("this node is in cluster " + theirs
+                    + " already, or in none. Its health names the clusters that it can merge with"));
         }
         return askMembers(new Request(ours, theirs, Optional.empty(), true))
                 .thenCompose(told -> told.isOrdered()
@@ -118,19 +150,25 @@ public final class MergeOrders {
 
     /** The clusters that wait for an order. */
     public List<UUID> waiting() {
-        return current().filter(met -> !met.getValue().isOrdered()).map(Map.Entry::getKey).toList();
+        return current()
+                .filter(met -> !met.getValue().isOrdered())
+                .map(Map.Entry::getKey)
+                .toList();
     }
 
     /** Tells operators about the clusters that have yet to merge with this one. */
     public Optional<String> advice() {
         return current()
-                .filter(met -> !met.getValue().isOrdered() || !hasJoined(met.getValue().contact()))
+                .filter(met ->
+                        !met.getValue().isOrdered() || !hasJoined(met.getValue().contact()))
                 .map(met -> describe(met.getKey(), met.getValue()))
                 .reduce((one, other) -> one + "; " + other);
     }
 
     private boolean hasJoined(Contact contact) {
-        return views.ownership().filter(known -> known.newest().has(contact.id())).isPresent();
+        return views.ownership()
+                .filter(known -> known.newest().has(contact.id()))
+                .isPresent();
     }
 
     private static String describe(UUID theirs, Meeting meeting) {
@@ -139,7 +177,7 @@ public final class MergeOrders {
                 ? "the merge with " + other
                         + " is ordered. It needs a majority of each cluster, and the same format level. The log tells of other obstacles"
                 : "this cluster has met " + other
-                        + ". Both may have files, so they merge only on command. If they belong together, run"
+                        + ". Each may have files, access keys or settings of its own, so they merge only on command. If they belong together, run"
                         + Views.withoutGateway("merge", "merge") + ": kepler merge " + theirs;
     }
 
@@ -148,24 +186,29 @@ public final class MergeOrders {
         return meeting(theirs).isPresent();
     }
 
-    /** Completes with whether the two clusters may merge now. Never fails. */
-    CompletableFuture<Boolean> allow(UUID ours, UUID theirs, MemberInfo other) {
-        if (meeting(theirs).filter(met -> !met.isOrdered() && isWithin(ASK_EVERY, met)).isPresent()) {
-            return completedFuture(false);
+    /** Completes with the cluster that may join the other one now. Never fails. */
+    CompletableFuture<Joiner> allow(UUID ours, UUID theirs, MemberInfo other) {
+        if (meeting(theirs)
+                .filter(met -> !met.isOrdered() && isWithin(ASK_EVERY, met))
+                .isPresent()) {
+            return completedFuture(Joiner.NEITHER);
         }
         Request question = Request.question(ours, theirs);
-        return askMembers(question)
-                .thenCombine(
-                        ask(other.id(), question, TIMEOUT.multipliedBy(2)),
-                        (here, there) -> new Answer(here.isOrdered() || there.isOrdered(), here.isEmpty() || there.isEmpty()))
-                .thenCompose(either -> {
-                    if (either.isEmpty()) {
-                        return completedFuture(true);
-                    }
-                    Optional<Contact> met = Optional.of(new Contact(other.id(), other.label()));
-                    return askMembers(new Request(ours, theirs, met, either.isOrdered()))
-                            .thenApply(told -> either.isOrdered());
-                });
+        CompletableFuture<Answer> here = askMembers(question);
+        return ask(other.id(), question, TIMEOUT.multipliedBy(2))
+                .thenCompose(there -> here.thenCompose(own -> decide(question, other, own, there)));
+    }
+
+    private CompletableFuture<Joiner> decide(Request question, MemberInfo other, Answer here, Answer there) {
+        Joiner unasked = Joiner.of(here.addsNothingTo(there), there.addsNothingTo(here));
+        if (unasked != Joiner.NEITHER) {
+            return completedFuture(unasked);
+        }
+        boolean isOrdered = here.isOrdered() || there.isOrdered();
+        Joiner ordered = Joiner.of(here.isEmpty() || !there.isEmpty(), there.isEmpty() || !here.isEmpty());
+        Optional<Contact> met = Optional.of(new Contact(other.id(), other.label()));
+        return askMembers(new Request(question.ours(), question.theirs(), met, isOrdered))
+                .thenApply(told -> isOrdered ? ordered : Joiner.NEITHER);
     }
 
     /** The cluster is empty if a majority of the owners of every partition has answered, and no node that answers has a file. */
@@ -176,7 +219,8 @@ public final class MergeOrders {
         }
         Set<NodeId> empty = ConcurrentHashMap.newKeySet();
         Set<Answer> answers = ConcurrentHashMap.newKeySet();
-        CompletableFuture<?>[] asked = Stream.concat(Stream.of(rpc.self()), known.allMembers().stream().filter(rpc::reachable))
+        CompletableFuture<?>[] asked = Stream.concat(
+                        Stream.of(rpc.self()), known.allMembers().stream().filter(rpc::reachable))
                 .distinct()
                 .map(member -> call(member, request, TIMEOUT)
                         .thenAccept(answer -> {
@@ -190,7 +234,10 @@ public final class MergeOrders {
         return CompletableFuture.allOf(asked)
                 .thenApply(all -> new Answer(
                         answers.stream().anyMatch(Answer::isOrdered),
-                        answers.stream().allMatch(Answer::isEmpty) && known.writableShare(empty) == 1));
+                        answers.stream().allMatch(Answer::isEmpty) && known.writableShare(empty) == 1,
+                        answers.stream()
+                                .flatMap(answer -> answer.settings().stream())
+                                .collect(Collectors.toSet())));
     }
 
     private CompletableFuture<Answer> ask(NodeId node, Request request, Duration timeout) {
@@ -198,7 +245,7 @@ public final class MergeOrders {
     }
 
     private CompletableFuture<Answer> call(NodeId node, Request request, Duration timeout) {
-        return rpc.ask(node, request.write(), timeout, in -> new Answer(in.bool(), in.bool()));
+        return rpc.ask(node, request.write(), timeout, Answer::read);
     }
 
     private CompletableFuture<Answer> answer(Request request) {
@@ -208,8 +255,9 @@ public final class MergeOrders {
         } else if (!own.equals(Optional.of(request.ours()))) {
             return completedFuture(Answer.UNKNOWN);
         }
-        return loop.onLoop(store.read(MergeOrders::hasNoFile))
-                .thenApply(hasNoFile -> new Answer(note(request), hasNoFile && !views.former().isHandingOver()));
+        return loop.onLoop(store.read(tables -> new Answer(false, hasNoFile(tables), settings.apply(tables))))
+                .thenApply(stored -> new Answer(
+                        note(request), stored.isEmpty() && !views.former().isHandingOver(), stored.settings()));
     }
 
     /** Returns whether the merge is ordered. Call it on the loop. */
@@ -254,7 +302,8 @@ public final class MergeOrders {
      */
     private static boolean hasNoFile(Store.Snapshot tables) {
         List<RegisterRow> next = tables.registersAfter(new RegisterKey("%", 0, ""), 1);
-        while (!next.isEmpty() && BucketNames.bucketOf(next.get(0).key().bucket()).equals(ReservedNotes.SYSTEM_BUCKET)) {
+        while (!next.isEmpty()
+                && BucketNames.bucketOf(next.get(0).key().bucket()).equals(ReservedNotes.SYSTEM_BUCKET)) {
             next = tables.registersAfter(new RegisterKey(next.get(0).key().bucket() + "!", 0, ""), 1);
         }
         return next.isEmpty() && tables.pendingKeysAfter(null, 1).isEmpty();

@@ -3,6 +3,7 @@ package io.keplerfs.files.fast;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import io.keplerfs.base.async.Futures;
+import io.keplerfs.base.notes.ReservedNotes;
 import io.keplerfs.base.wire.MalformedMessageException;
 import io.keplerfs.cluster.register.value.ChangeFunction;
 import io.keplerfs.cluster.register.value.HybridClock;
@@ -13,6 +14,7 @@ import io.keplerfs.files.context.ManifestCommitter;
 import io.keplerfs.files.context.NodeContext;
 import io.keplerfs.files.format.BucketRecord;
 import io.keplerfs.files.format.ConflictRecord;
+import io.keplerfs.files.format.Manifest;
 import io.keplerfs.files.format.PartUploadName;
 import io.keplerfs.files.usage.UsageRecord;
 import io.keplerfs.spi.Ballot;
@@ -230,15 +232,40 @@ public final class FormerClusterFiles {
                 : buckets.writeIfNew(copy.get(), value.payload());
     }
 
-    /**
-     * The later change of an access key wins, also a removal, so that a merge undoes no revocation. The copy keeps its id,
-     * which has its time.
-     */
+    /** The copy keeps its id, which has its time. */
     private CompletableFuture<?> copyAccessKey(RegisterKey key, RegisterValue value, boolean mayHideRemoval) {
-        ChangeFunction change = current -> (current.isNone() ? !mayHideRemoval : value.isLaterThan(current))
-                ? new ChangeFunction.Write(value.payload(), value.absent(), 0, value.ancestors())
-                : new ChangeFunction.Keep();
-        return committer.repeat(key, value.id(), change, TIMEOUT);
+        return markOf(key.key()).thenCompose(mark -> {
+            boolean wasRemoved = mark.filter(removal -> value.isFirst() || !value.isLaterThan(removal))
+                    .isPresent();
+            ChangeFunction change = current ->
+                    (current.isNone() ? !mayHideRemoval && !wasRemoved : replaces(value, current, mayHideRemoval))
+                            ? new ChangeFunction.Write(value.payload(), value.absent(), 0, value.ancestors())
+                            : new ChangeFunction.Keep();
+            return committer.repeat(key, value.id(), change, TIMEOUT);
+        });
+    }
+
+    /**
+     * The later change of an access key wins, also a removal, so that a merge undoes no revocation. Its creation is no change, because a
+     * new cluster creates the key of its settings at any time.
+     */
+    private static boolean replaces(RegisterValue former, RegisterValue current, boolean mayHideRemoval) {
+        return !former.isFirst() && (former.isLaterThan(current) || (current.isFirst() && !mayHideRemoval));
+    }
+
+    /** The mark that this cluster has had an access key, which outlasts its tombstone. One that a merge has brought does not count. */
+    private CompletableFuture<Optional<RegisterValue>> markOf(String id) {
+        String system = ReservedNotes.SYSTEM_BUCKET;
+        return node.registers()
+                .read(BucketRecord.registerOf(system), TIMEOUT)
+                .thenCompose(found -> BucketRecord.of(found.value())
+                        .filter(record -> ReservedNotes.isSystem(system, record.settings()))
+                        .map(record -> node.registers()
+                                .read(record.registerOf(system, ReservedNotes.KEY_MARKS + id), TIMEOUT)
+                                .thenApply(mark -> Optional.of(mark.value())
+                                        .filter(value -> !value.absent()
+                                                && !Manifest.writtenOf(value).isTakenOver())))
+                        .orElseGet(() -> completedFuture(Optional.empty())));
     }
 
     private static boolean isRecord(RegisterKey key) {

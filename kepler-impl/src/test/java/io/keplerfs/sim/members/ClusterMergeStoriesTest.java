@@ -96,6 +96,7 @@ class ClusterMergeStoriesTest {
         AccessKeys here =
                 ClusterAdmin.of(apart.clusters.get(0).get(0).cluster()).accessKeys();
         AccessKeys there = ClusterAdmin.of(small.get(0).cluster()).accessKeys();
+        apart.put(apart.clusters.get(0).get(0), "file", "of the large cluster");
         String secret = "0123456789abcdef";
         for (String id : List.of("removed", "disabled")) {
             apart.await(here.importKeyAsync(id, secret, AccessKeyOptions.unchanged()));

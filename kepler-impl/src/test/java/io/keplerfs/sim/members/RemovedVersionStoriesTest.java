@@ -1,11 +1,5 @@
 package io.keplerfs.sim.members;
 
-import io.keplerfs.files.EmbeddedCluster;
-import io.keplerfs.spi.RegisterKey;
-import java.util.stream.IntStream;
-import java.util.ArrayList;
-import java.util.Set;
-import java.util.Map;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.keplerfs.BucketSettings.Versioning;
@@ -13,16 +7,22 @@ import io.keplerfs.DeleteOptions;
 import io.keplerfs.Durability;
 import io.keplerfs.ListOptions;
 import io.keplerfs.PutOptions;
+import io.keplerfs.files.EmbeddedCluster;
 import io.keplerfs.sim.plans.Simulation;
 import io.keplerfs.sim.whole.ClustersApart;
 import io.keplerfs.sim.whole.WholeNode;
 import io.keplerfs.sim.whole.World;
 import io.keplerfs.spi.PendingWriteRow;
+import io.keplerfs.spi.RegisterKey;
 import io.keplerfs.values.VersionId;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.UUID;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -71,6 +71,7 @@ class RemovedVersionStoriesTest {
         apart.put(small.get(0), KEY, "removed");
         VersionId removed = versions(apart, small.get(0)).get(0);
         apart.put(small.get(0), KEY, "kept");
+        apart.put(large, "other", "so that this cluster survives");
         Optional<UUID> staying = Simulation.clusterOf(large);
         apart.meet();
         apart.loop.runUntil(
@@ -97,10 +98,13 @@ class RemovedVersionStoriesTest {
         IntStream.range(0, PAGES_OF_VERSIONS).forEach(i -> apart.put(small, KEY, "version " + i));
         List<VersionId> written = versions(apart, small);
         keepVersions(apart, large);
+        apart.put(large, "other", "so that this cluster survives");
         RegisterKey key = apart.await(((EmbeddedCluster) large.cluster()).registerOf(World.BUCKET, KEY));
         apart.meet();
         apart.loop.runUntil(
-                () -> apart.clusters.get(0).stream().anyMatch(node -> node.onDisk(tables -> tables.register(key)).live()),
+                () -> apart.clusters.get(0).stream()
+                        .anyMatch(node ->
+                                node.onDisk(tables -> tables.register(key)).live()),
                 Duration.ofMinutes(2));
 
         apart.clusters.get(1).forEach(WholeNode::crash);
@@ -143,7 +147,9 @@ class RemovedVersionStoriesTest {
         writer.start();
         apart.awaitOne(apart.nodes);
 
-        assertThat(versions(apart, other)).hasSize(isOnlyVersion ? MANY : MANY + 1).doesNotContain(fast);
+        assertThat(versions(apart, other))
+                .hasSize(isOnlyVersion ? MANY : MANY + 1)
+                .doesNotContain(fast);
         assertThat(apart.conflicts(other)).containsOnlyKeys(KEY);
     }
 }

@@ -102,6 +102,7 @@ class UniqueDataStoriesTest {
     /** Returns the number of the node that has brought files, which it has not handed over. */
     private int mergeOneInto(int size) {
         apart = new ClustersApart(1, List.of(size, 1), EVICT_AFTER);
+        apart.put(node(0), "of the larger cluster", "so that it survives");
         putFiles(size);
         node(size).crash();
         node(size).storeWrapper = this::withSlowFormerRows;

@@ -298,6 +298,7 @@ class RecoveryAdviceTest {
         WholeNode ahead = apart.clusters.get(1).get(0);
         ahead.life().age(Duration.ofDays(365));
         apart.put(ahead, "file", "of the smaller cluster");
+        apart.put(larger, "other", "of the larger cluster");
 
         assertThat(logUntilTheyHaveMet(apart)).contains("Copy its files, and start its nodes with empty directories");
 
