@@ -1,7 +1,7 @@
 package io.keplerfs.admin;
 
-import io.keplerfs.KeplerException;
 import io.keplerfs.KeplerCluster;
+import io.keplerfs.KeplerException;
 import io.keplerfs.NodeHealth;
 import java.util.Optional;
 import java.util.UUID;

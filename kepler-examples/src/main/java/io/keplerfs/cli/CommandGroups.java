@@ -19,7 +19,8 @@ final class CommandGroups implements IHelpSectionRenderer {
             new Group("Write and read files", "put get cat sync cp mv rm link lock"),
             new Group("Browse", "ls stat find tree du versions watch uploads conflicts"),
             new Group("Buckets", "mb rb buckets import webhook"),
-            new Group("Operate a cluster", "status repair scrub compression owners gc drain shrink evict merge upgrade"),
+            new Group(
+                    "Operate a cluster", "status repair scrub compression owners gc drain shrink evict merge upgrade"),
             new Group("Security", "access keys rewrap"),
             new Group("Back up and recover", "mirror config restore backup rebuild force-view"));
 

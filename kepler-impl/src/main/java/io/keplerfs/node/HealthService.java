@@ -152,7 +152,8 @@ record HealthService(
     public CompletableFuture<NodeHealth> health(boolean withRedundant) {
         return calls.probe(
                 loop,
-                () -> check(withRedundant).thenApply(own -> withMerge(withKeys(withLosses(withReplicas(withRegistry(own)))))),
+                () -> check(withRedundant)
+                        .thenApply(own -> withMerge(withKeys(withLosses(withReplicas(withRegistry(own)))))),
                 () -> {
                     NodeHealth liveness = liveness().join();
                     return liveness.live() ? Condition.UNREADY.because(calls.whyCutOff()) : liveness;
@@ -196,7 +197,12 @@ record HealthService(
         return mergeAdvice
                 .get()
                 .map(advice -> new NodeHealth(
-                        own.live(), own.ready(), own.writableShare(), own.redundant(), own.reason() + "; " + advice, own.keyProblem()))
+                        own.live(),
+                        own.ready(),
+                        own.writableShare(),
+                        own.redundant(),
+                        own.reason() + "; " + advice,
+                        own.keyProblem()))
                 .orElse(own);
     }
 

@@ -88,7 +88,8 @@ final class KeplerEndpoint {
         return EndpointAnswer.of(() -> {
             List<NodeId> nodes = node == null ? List.of() : find(node);
             JsonObject after = switch (topic) {
-                case "view" -> ClusterJson.VIEW.tree(changeView(action, nodes, Boolean.TRUE.equals(acceptDataLoss), clusterId));
+                case "view" ->
+                    ClusterJson.VIEW.tree(changeView(action, nodes, Boolean.TRUE.equals(acceptDataLoss), clusterId));
                 case "repair" ->
                     action.equals("missing")
                             ? missingFiles()
@@ -124,7 +125,8 @@ final class KeplerEndpoint {
         return new Gson().toJsonTree(answer).getAsJsonObject();
     }
 
-    private ViewStatus changeView(String action, List<NodeId> nodes, boolean acceptsDataLoss, @Nullable UUID clusterId) throws KeplerException {
+    private ViewStatus changeView(String action, List<NodeId> nodes, boolean acceptsDataLoss, @Nullable UUID clusterId)
+            throws KeplerException {
         ClusterViews views = cluster.admin().views();
         switch (action) {
             case "drain" -> views.drain(only(nodes));
@@ -140,7 +142,8 @@ final class KeplerEndpoint {
                 }
                 views.force(nodes);
             }
-            default -> throw unknownAction(action, "drain, cancel-drain, shrink-to, shrink-and-wait, evict, merge or force");
+            default ->
+                throw unknownAction(action, "drain, cancel-drain, shrink-to, shrink-and-wait, evict, merge or force");
         }
         return views.status();
     }

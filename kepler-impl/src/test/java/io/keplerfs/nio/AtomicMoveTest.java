@@ -1,6 +1,5 @@
 package io.keplerfs.nio;
 
-import io.keplerfs.UnavailableException;
 import static java.nio.file.StandardCopyOption.ATOMIC_MOVE;
 import static java.nio.file.StandardOpenOption.APPEND;
 import static java.nio.file.StandardOpenOption.CREATE_NEW;
@@ -10,6 +9,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.keplerfs.Bucket;
 import io.keplerfs.ForbiddenException;
 import io.keplerfs.PutOptions;
+import io.keplerfs.UnavailableException;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.file.FileAlreadyExistsException;

@@ -1,6 +1,5 @@
 package io.keplerfs.node;
 
-import io.keplerfs.admin.MergeAdvice;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.keplerfs.Bucket;
@@ -10,6 +9,7 @@ import io.keplerfs.GetOptions;
 import io.keplerfs.InMemoryNetwork;
 import io.keplerfs.KeplerNode;
 import io.keplerfs.KeplerOptions;
+import io.keplerfs.admin.MergeAdvice;
 import io.keplerfs.spi.Store;
 import java.time.Duration;
 import java.util.ArrayList;

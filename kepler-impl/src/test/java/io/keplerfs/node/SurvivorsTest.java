@@ -1,6 +1,5 @@
 package io.keplerfs.node;
 
-import io.keplerfs.admin.MergeAdvice;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -21,6 +20,7 @@ import io.keplerfs.NotFoundException;
 import io.keplerfs.PutOptions;
 import io.keplerfs.UnavailableException;
 import io.keplerfs.admin.ClusterAdmin;
+import io.keplerfs.admin.MergeAdvice;
 import io.keplerfs.cluster.view.Survivors;
 import io.keplerfs.spi.Store;
 import java.io.IOException;
@@ -172,7 +172,9 @@ class SurvivorsTest {
 
     /** A suspended node takes the command too. */
     private void orderMerge() {
-        eventually().ignoreExceptions().until(() -> MergeAdvice.follow(replacements.get(0).cluster()));
+        eventually()
+                .ignoreExceptions()
+                .until(() -> MergeAdvice.follow(replacements.get(0).cluster()));
     }
 
     /** No node may deny the old file on the way. */

@@ -63,7 +63,8 @@ class BackupPropertyTest {
 
     @Test
     void bucketsForABackupNeedOne(@TempDir Path own) {
-        KeplerOptions options = KeplerOptions.local("a", own).backupBuckets(List.of("files")).build();
+        KeplerOptions options =
+                KeplerOptions.local("a", own).backupBuckets(List.of("files")).build();
 
         assertThatThrownBy(() -> KeplerNode.start(options).close()).hasMessageContaining("nothing backs them up");
     }
@@ -117,7 +118,9 @@ class BackupPropertyTest {
                                         .extracting(BucketInfo::name)
                                         .containsExactly("kepler-trash.files");
                                 await().atMost(PATIENCE)
-                                        .untilAsserted(() -> assertThat(context.getBean(KeplerNode.class).health().reason())
+                                        .untilAsserted(() -> assertThat(context.getBean(KeplerNode.class)
+                                                        .health()
+                                                        .reason())
                                                 .contains("exports", "which do not exist"));
                                 cluster.createBucket(
                                         "files", BucketSettings.DEFAULTS.withVersioning(BucketSettings.Versioning.ON));

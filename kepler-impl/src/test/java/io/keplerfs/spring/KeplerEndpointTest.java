@@ -39,7 +39,8 @@ class KeplerEndpointTest {
         withEndpoint(endpoint -> {
             assertAnswer(endpoint.status(), 200, "label=a", "epoch=1,");
             assertAnswer(endpoint.show("view"), 200, "state=active");
-            assertAnswer(endpoint.change("repair", "throttle", "a", null, 5_000_000_000L, null, null), 200, "=5000000000");
+            assertAnswer(
+                    endpoint.change("repair", "throttle", "a", null, 5_000_000_000L, null, null), 200, "=5000000000");
             assertAnswer(endpoint.change("repair", "pause", null, "scrub", null, null, null), 200, "=paused");
             assertAnswer(endpoint.show("repair"), 200, "=paused");
             assertAnswer(endpoint.change("repair", "missing", null, null, null, null, null), 200, "files=[]");
@@ -57,7 +58,10 @@ class KeplerEndpointTest {
             assertAnswer(endpoint.change("view", "drain", null, null, null, null, null), 400, "'node'");
             assertAnswer(endpoint.change("view", "drain", "b", null, null, null, null), 404, "'b'");
             assertAnswer(endpoint.change("view", "merge", null, null, null, null, null), 400, "clusterId");
-            assertAnswer(endpoint.change("view", "merge", null, null, null, null, new UUID(1, 2)), 412, "no member is in contact");
+            assertAnswer(
+                    endpoint.change("view", "merge", null, null, null, null, new UUID(1, 2)),
+                    412,
+                    "no member is in contact");
             assertAnswer(endpoint.change("view", "evict", "a", null, null, null, null), 412, "message=");
             assertAnswer(endpoint.change("view", "force", "a", null, null, false, null), 400, "acceptDataLoss");
             assertAnswer(endpoint.change("repair", "start", null, "polish", null, null, null), 400, "scrub");

@@ -23,7 +23,8 @@ public final class MergeCommand extends ViewCommand {
     @Override
     String change(ClusterViews views, ViewStatus before) throws IOException {
         views.merge(other);
-        return "The merge with cluster " + other + " is ordered, and 'kepler status' shows how far it is. Keep all nodes running until "
+        return "The merge with cluster " + other
+                + " is ordered, and 'kepler status' shows how far it is. Keep all nodes running until "
                 + ViewText.howToAwaitReplicas(before, 0)
                 + " has succeeded with the nodes of both.\nThen review 'kepler conflicts ls BUCKET' and 'kepler access list'.";
     }

@@ -1,18 +1,18 @@
 package io.keplerfs.cli.processes;
 
-import java.util.concurrent.atomic.AtomicInteger;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.keplerfs.BucketInfo;
 import io.keplerfs.ClusterStatus;
 import io.keplerfs.KeplerCluster;
+import io.keplerfs.admin.MergeAdvice;
 import io.keplerfs.cli.content.SeededStream;
 import io.keplerfs.cli.daemon.FreePorts;
-import io.keplerfs.admin.MergeAdvice;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -65,7 +65,10 @@ class MergeIT {
                 .until(() -> {
                     try (KeplerCluster cluster = daemons.get(0).connect()) {
                         commands.addAndGet(MergeAdvice.follow(cluster) ? 1 : 0);
-                        return cluster.status().members().stream().filter(member -> member.owner()).count() == 3;
+                        return cluster.status().members().stream()
+                                        .filter(member -> member.owner())
+                                        .count()
+                                == 3;
                     }
                 });
         assertThat(commands).hasValueGreaterThanOrEqualTo(2);

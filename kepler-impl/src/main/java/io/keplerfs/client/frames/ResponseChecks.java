@@ -1,9 +1,9 @@
 package io.keplerfs.client.frames;
 
-import java.net.ProtocolException;
-import io.keplerfs.json.GatewayFeatures;
 import io.keplerfs.base.wire.Frames;
+import io.keplerfs.json.GatewayFeatures;
 import java.io.IOException;
+import java.net.ProtocolException;
 import java.time.Duration;
 import java.util.function.LongSupplier;
 import okhttp3.Interceptor;
@@ -42,7 +42,8 @@ public final class ResponseChecks implements Interceptor {
         if (response.header(Frames.HEADER) == null && (encoding == null || !encoding.endsWith(Frames.ENCODING))) {
             if (GatewayFeatures.hasFrames(response.header(GatewayFeatures.HEADER))) {
                 response.close();
-                throw new ProtocolException("the response has no checksums. Let every proxy pass the header " + Frames.HEADER);
+                throw new ProtocolException(
+                        "the response has no checksums. Let every proxy pass the header " + Frames.HEADER);
             } else if (response.header(gatewayHeader) != null) {
                 olderUntilNanos = nanoClock.getAsLong() + OLDER_GATEWAY_REMEMBERED.toNanos();
             }

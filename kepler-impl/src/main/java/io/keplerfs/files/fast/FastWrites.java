@@ -536,9 +536,7 @@ public final class FastWrites {
     private CompletableFuture<Void> addToHistory(Attempt attempt) {
         RemovalDoubt doubt = new RemovalDoubt(
                 conflicts, attempt.pending().key(), attempt.value(), attempt.former(), mayHideDelete(attempt));
-        return histories
-                .deliver(doubt, reupload)
-                .thenCompose(added -> remove(attempt.pending()));
+        return histories.deliver(doubt, reupload).thenCompose(added -> remove(attempt.pending()));
     }
 
     private CompletableFuture<Void> deliver(Attempt attempt) {

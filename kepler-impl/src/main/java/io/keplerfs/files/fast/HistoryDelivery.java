@@ -8,7 +8,6 @@ import io.keplerfs.files.commit.HistoryWriter;
 import io.keplerfs.files.context.RegisterReader;
 import io.keplerfs.files.format.History;
 import io.keplerfs.files.lookup.BucketCatalog;
-import io.keplerfs.spi.PendingWriteRow;
 import io.keplerfs.spi.RegisterKey;
 import java.util.concurrent.CompletableFuture;
 
@@ -25,7 +24,6 @@ public record HistoryDelivery(
         CompletableFuture<?> safe = History.of(doubt.written()).provesVersioning()
                 ? bucketChanges.awaitVersioning(doubt.key().bucket())
                 : completedFuture(null);
-        return safe.thenCompose(
-                known -> new HistoryMerge(reader, writer, reupload, doubt).run());
+        return safe.thenCompose(known -> new HistoryMerge(reader, writer, reupload, doubt).run());
     }
 }

@@ -64,11 +64,7 @@ final class HistoryMerge {
     /** The last version or lost page that was merged. The next one goes behind it. */
     private Optional<VersionId> last = Optional.empty();
 
-    HistoryMerge(
-            RegisterReader reader,
-            HistoryWriter writer,
-            FastWriteReupload reupload,
-            RemovalDoubt doubt) {
+    HistoryMerge(RegisterReader reader, HistoryWriter writer, FastWriteReupload reupload, RemovalDoubt doubt) {
         this.reader = reader;
         this.writer = writer;
         this.reupload = reupload;
@@ -303,7 +299,11 @@ final class HistoryMerge {
      * @param lacking the manifests of those that were not found
      */
     private record Addition(
-            History searched, Optional<VersionId> newer, List<StoredVersion> run, Map<VersionId, Manifest> lacking, RemovalDoubt doubt)
+            History searched,
+            Optional<VersionId> newer,
+            List<StoredVersion> run,
+            Map<VersionId, Manifest> lacking,
+            RemovalDoubt doubt)
             implements HistoryEdit {
 
         @Override

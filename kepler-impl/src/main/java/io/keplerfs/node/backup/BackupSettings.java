@@ -55,8 +55,9 @@ public record BackupSettings(KeplerOptions options, Map<String, Target> targets,
     private Optional<BackupPlan> plan(Supplier<Keyring> secrets) {
         if (!nameATarget()) {
             if (options.backup().isEmpty() && !options.backupBuckets().isEmpty()) {
-                throw new IllegalArgumentException("BACKUP_BUCKETS (backupBuckets) names " + String.join(", ", options.backupBuckets())
-                        + ", but nothing backs them up. Set BACKUP (backup) to a target, or to 'none'");
+                throw new IllegalArgumentException(
+                        "BACKUP_BUCKETS (backupBuckets) names " + String.join(", ", options.backupBuckets())
+                                + ", but nothing backs them up. Set BACKUP (backup) to a target, or to 'none'");
             }
             return Optional.empty();
         }

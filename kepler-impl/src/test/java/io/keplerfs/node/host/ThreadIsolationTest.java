@@ -53,7 +53,8 @@ class ThreadIsolationTest {
     @Test
     void noThreadInheritsFromTheCallerThatCausesItsStart(@TempDir Path directory) throws Exception {
         Set<Thread> before = Thread.getAllStackTraces().keySet();
-        KeplerOptions options = KeplerOptions.local("a", directory).httpPort(0).fsync(false).build();
+        KeplerOptions options =
+                KeplerOptions.local("a", directory).httpPort(0).fsync(false).build();
         try (KeplerNode node = asCaller(() -> KeplerNode.start(options));
                 KeplerCluster remote = asCaller(
                         () -> KeplerCluster.connect(node.httpUri().orElseThrow().toString()))) {

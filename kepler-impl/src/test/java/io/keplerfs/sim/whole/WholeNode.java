@@ -495,7 +495,9 @@ public class WholeNode {
 
     /** Whether its health asks for the command that merges two clusters. Sends no message. */
     public boolean awaitsMergeOrder() {
-        return isServing() && parts != null && !new NodeInternals(parts).mergeOrders().waiting().isEmpty();
+        return isServing()
+                && parts != null
+                && !new NodeInternals(parts).mergeOrders().waiting().isEmpty();
     }
 
     public <T> T onDisk(java.util.function.Function<Store.Snapshot, T> query) {

@@ -63,7 +63,8 @@ final class ViewRoutes {
         try {
             cluster = UUID.fromString(target.query().text("cluster").orElse(""));
         } catch (IllegalArgumentException malformed) {
-            throw RefusedRequestException.invalid("the parameter cluster must be the id of the other cluster, as health names it");
+            throw RefusedRequestException.invalid(
+                    "the parameter cluster must be the id of the other cluster, as health names it");
         }
         change(exchange, CompletableFuture.completedFuture(cluster), views::mergeAsync);
     }

@@ -103,10 +103,7 @@ class InputsTest {
 
     @Test
     void noGrantLetsAnAnonymousCallerCopyOrBeginAnUpload() {
-        ANN.put(bucket + "/open")
-                .header("x-amz-acl", "public-read")
-                .send()
-                .isOk();
+        ANN.put(bucket + "/open").header("x-amz-acl", "public-read").send().isOk();
 
         ANONYMOUS
                 .put(object)
