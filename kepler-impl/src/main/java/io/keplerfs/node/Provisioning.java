@@ -230,7 +230,7 @@ public final class Provisioning implements AutoCloseable {
         if (stored.isEmpty() && cluster.wasKeyRemoved(id, READ_TIMEOUT).get()) {
             log.warn(
                     "access key {} of the settings is not created, because it was removed. Remove INITIAL_KEY_ID (initialKey) "
-                            + "or give it another id. To have this id again, run 'kepler access import {}'",
+                            + "or give it another id. To have this id again, give its secret to: kepler access import {} --read '*' --write '*' --create '*'",
                     id,
                     id);
         } else if (stored.isEmpty()) {
@@ -247,7 +247,7 @@ public final class Provisioning implements AutoCloseable {
         if (stored.filter(key -> !key.secret().equals(secret)).isPresent()) {
             log.warn(
                     "access key {} keeps its secret, which is not that of INITIAL_KEY_SECRET (initialKey). "
-                            + "To replace it, run 'kepler access remove {}' and 'kepler access import {}'",
+                            + "To replace it, run 'kepler access remove {}', and give the new secret to: kepler access import {} --read '*' --write '*' --create '*'",
                     id,
                     id,
                     id);
