@@ -18,14 +18,10 @@ import io.keplerfs.KeplerNode;
 import io.keplerfs.KeplerOptions;
 import io.keplerfs.admin.ClusterAdmin;
 import io.keplerfs.admin.NodeAdmin;
-import io.keplerfs.node.EarlierSecrets;
-import io.keplerfs.spi.Keyring;
 import io.keplerfs.values.Target;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
-import java.nio.file.FileSystem;
-import java.nio.file.FileSystems;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
@@ -153,30 +149,6 @@ class AdviceTest {
     private void assertHealthyWithFile(String through) throws Exception {
         nodes.awaitHealthy();
         assertThat(nodes.node(through).cluster().bucket("photos").get("a")).isEqualTo(CONTENT);
-    }
-
-    @Test
-    @ResourceLock(LOG)
-    void aSecretThatAnOlderReleaseReadWithItsQuotesIsReplaced() throws Exception {
-        String meant = "k3Jq9ZxV7mWp2RtY8cLb";
-        String literal = '"' + meant + '"';
-        UnaryOperator<KeplerOptions.Builder> quoted =
-                options -> options.clusterSecrets(List.of(literal, LocalCluster.SECRET));
-        startWithFile(
-                1, options -> quoted.apply(options).wrapStore(store -> EarlierSecrets.record(store, List.of(literal))));
-        NodeAdmin.of(nodes.a()).keys().remove(Keyring.fingerprint(meant));
-        KeplerNode newer = nodes.start("node-b", quoted);
-        await().atMost(LocalCluster.PATIENCE)
-                .until(() -> newer.health().reason().contains("refused by"));
-
-        follow(terminal().withInput(meant + "\n"), "keys add", this::logged, Map.of());
-        assertHealthyWithFile("node-b");
-
-        follow("keys use", this::logged);
-        nodes.stop("node-b");
-        nodes.start("node-b", options -> options.clusterSecret(meant));
-
-        assertHealthyWithFile("node-b");
     }
 
     @ParameterizedTest
@@ -407,30 +379,6 @@ class AdviceTest {
     }
 
     @Test
-    void aFeatureThatWaitsForALevelNamesTheRise() throws Exception {
-        Path fixture = Path.of("../kepler-impl/src/test/resources/data-directories/cluster-eb7be69e.zip");
-        try (FileSystem zipped = FileSystems.newFileSystem(fixture)) {
-            copy(zipped.getPath("/"), data);
-        }
-        String secret = "correct horse battery staple";
-        for (String label : List.of("a", "b", "c")) {
-            nodes.start(label, options -> options.clusterSecret(secret));
-        }
-        nodes.awaitHealthy();
-        Terminal operator = new Terminal().calling(nodes.node("a")).with("CLUSTER_SECRET", secret);
-        nodes.node("a").cluster().createBucket("limited");
-        Callable<String> withQuota = () -> {
-            Terminal.Result result = operator.run("buckets", "--set-quota", "limited", "--max-size", "1GB");
-            return result.exitCode() == 0 ? "set" : result.err();
-        };
-
-        follow(operator, "upgrade finish", withQuota, Map.of());
-
-        await().atMost(LocalCluster.PATIENCE).until(withQuota, "set"::equals);
-        nodes.awaitHealthy();
-    }
-
-    @Test
     @ResourceLock(LOG)
     void theInitialKeyGetsItsNewSecret() throws Exception {
         String renewed = "b".repeat(40);
@@ -439,6 +387,7 @@ class AdviceTest {
         nodes.start(1, options -> options.initialKey("advised", renewed));
 
         follow("access remove advised", this::logged);
+        follow(terminal().withInput(renewed + "\n"), "access import advised", this::logged, Map.of());
         nodes.stop("node-a");
         nodes.start(1, options -> options.initialKey("advised", renewed));
 

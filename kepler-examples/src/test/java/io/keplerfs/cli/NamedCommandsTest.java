@@ -9,6 +9,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.TreeSet;
+import java.util.UUID;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
@@ -92,6 +93,7 @@ class NamedCommandsTest {
         command.getSubcommands()
                 .values()
                 .forEach(action -> action.getCommandSpec().parser().collectErrors(true));
+        kepler.registerConverter(UUID.class, value -> new UUID(0, 0));
         CommandLine.ParseResult parsed;
         try {
             parsed = kepler.parseArgs(line.strip().split(" +")).subcommand();

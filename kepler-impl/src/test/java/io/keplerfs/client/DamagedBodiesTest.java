@@ -31,6 +31,7 @@ import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
+import java.net.InetAddress;
 import java.net.Socket;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -389,7 +390,8 @@ class DamagedBodiesTest {
 
     @Test
     void aDigestInATrailerIsRefused() throws IOException {
-        try (Socket socket = new Socket("127.0.0.1", node.nodes.get(0).address().httpPort())) {
+        try (Socket socket = new Socket(
+                InetAddress.getLoopbackAddress(), node.nodes.get(0).address().httpPort())) {
             socket.getOutputStream()
                     .write(("PUT /v1/files/box/trailed HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\n"
                                     + "Authorization: Bearer " + RealGateways.ROOT.bearerToken()

@@ -251,7 +251,7 @@ public final class MergeOrders {
     private CompletableFuture<Answer> answer(Request request) {
         Optional<UUID> own = views.clusterId();
         if (own.equals(Optional.of(request.theirs()))) {
-            return askMembers(Request.question(request.theirs(), request.ours()));
+            return askMembers(Request.question(/* ours= */ request.theirs(), /* theirs= */ request.ours()));
         } else if (!own.equals(Optional.of(request.ours()))) {
             return completedFuture(Answer.UNKNOWN);
         }
