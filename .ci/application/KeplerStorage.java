@@ -14,6 +14,7 @@ record KeplerStorage(KeplerNode node, Bucket bucket) implements Storage {
                 .dataDirectory(Path.of("kepler" + (firstPort + instance)))
                 .gossipPort(firstPort + instance)
                 .transferPort(0)
+                .httpPort(KeplerOptions.NO_HTTP) // The baseline would open one.
                 .seeds("127.0.0.1:" + firstPort, "127.0.0.1:" + (firstPort + 1), "127.0.0.1:" + (firstPort + 2))
                 .expectedNodes(3)
                 .build());
