@@ -5,6 +5,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.keplerfs.KeplerNode;
 import io.keplerfs.KeplerOptions;
+import io.keplerfs.admin.MergeAdvice;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.sql.SQLException;
@@ -174,6 +175,7 @@ class JdbcNodesTest {
         await().atMost(PATIENCE).until(() -> pool.sql(clusters).size() == 2);
 
         KeplerNode back = start(options("a", 1));
+        await().atMost(PATIENCE.multipliedBy(3)).until(() -> MergeAdvice.follow(back.cluster()));
         await().atMost(PATIENCE.multipliedBy(3)).untilAsserted(() -> {
             assertThat(pool.sql(clusters)).hasSize(1);
             assertThat(second.health().reason() + back.health().reason()).doesNotContain("remembers");
