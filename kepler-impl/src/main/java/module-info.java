@@ -33,7 +33,6 @@ module io.keplerfs.impl {
     requires static spring.boot.health;
     requires static spring.context;
     requires static spring.core;
-    requires static spring.jdbc;
     requires static spring.tx;
     requires static spring.web;
 

@@ -1,34 +1,61 @@
 package io.keplerfs.inner;
 
-import io.keplerfs.Bucket;
 import io.keplerfs.KeplerCluster;
 import io.keplerfs.KeplerException;
+import java.time.Duration;
+import java.util.Collection;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CopyOnWriteArrayList;
-import java.util.function.Consumer;
 
 /**
  * Tells the templates of this process that a sweep decides about the files below a path, until it is closed. The list belongs to the
  * process, because an application may make its own template and its own sweeper. Thread-safe.
  */
 public final class SweptPath implements AutoCloseable {
+    /** What a template tells the sweeper of a path. Thread-safe. */
+    public interface Listener {
+        /** A row may name a new file soon. It does not block. */
+        void requestReading();
+
+        /** Lets the query decide about these files, although it may never have returned their keys. Durable on return. */
+        void addToLedger(Collection<String> keys) throws KeplerException;
+
+        /** A download has not found this file. Returns whether it is back from the trash within the timeout. */
+        boolean awaitReturn(String key, Duration timeout) throws KeplerException, InterruptedException;
+    }
+
+    /** The files stay, and at worst count as unclaimed. */
+    private static final Listener NO_SWEEPER = new Listener() {
+        @Override
+        public void requestReading() {}
+
+        @Override
+        public void addToLedger(Collection<String> keys) {}
+
+        @Override
+        public boolean awaitReturn(String key, Duration timeout) {
+            return false;
+        }
+    };
+
     private static final List<SweptPath> ALL = new CopyOnWriteArrayList<>();
 
     private final KeplerCluster cluster;
     private final UploadPath path;
-    private final Consumer<String> misses;
+    private final Listener listener;
     private final boolean hasSweeper;
 
-    private SweptPath(KeplerCluster cluster, UploadPath path, Consumer<String> misses, boolean hasSweeper) {
+    private SweptPath(KeplerCluster cluster, UploadPath path, Listener listener, boolean hasSweeper) {
         this.cluster = cluster;
         this.path = path;
-        this.misses = misses;
+        this.listener = listener;
         this.hasSweeper = hasSweeper;
     }
 
     /** Protects the files of a path before its sweeper starts, and after that has stopped. */
     public static SweptPath reserve(KeplerCluster cluster, UploadPath path) {
-        SweptPath reserved = new SweptPath(cluster, path, key -> {}, false);
+        SweptPath reserved = new SweptPath(cluster, path, NO_SWEEPER, false);
         ALL.add(reserved);
         return reserved;
     }
@@ -36,29 +63,36 @@ public final class SweptPath implements AutoCloseable {
     /**
      * Adds the path of a sweeper that starts.
      *
-     * @param misses gets each key that a download has not found, and must not block
      * @throws IllegalArgumentException if the path overlaps that of another sweeper of this cluster object
      */
-    public static synchronized SweptPath sweep(KeplerCluster cluster, UploadPath path, Consumer<String> misses) {
+    public static synchronized SweptPath sweep(KeplerCluster cluster, UploadPath path, Listener listener) {
         for (SweptPath other : ALL) {
             if (other.hasSweeper && other.cluster.equals(cluster)) {
                 path.requireApartFrom(other.path);
             }
         }
-        SweptPath swept = new SweptPath(cluster, path, misses, true);
+        SweptPath swept = new SweptPath(cluster, path, listener, true);
         ALL.add(swept);
         return swept;
     }
 
-    /** Whether a sweep decides about this file. It asks no cluster unless this process sweeps such a path through another object. */
-    public static boolean covers(KeplerCluster cluster, Bucket bucket, String key) {
-        return ALL.stream().anyMatch(one -> one.path.covers(bucket.name(), key) && one.cluster.equals(cluster))
-                || ALL.stream().anyMatch(one -> one.path.covers(bucket.name(), key) && one.mayShareBucketWith(cluster));
+    /** Empty if no sweep decides about this file. It asks no cluster unless this process sweeps such a path through another object. */
+    public static Optional<Listener> find(KeplerCluster cluster, String bucket, String key) {
+        return find(cluster, bucket, key, true).or(() -> find(cluster, bucket, key, false));
     }
 
-    /** Lets the sweeper of a file look for it in the trash. A sweeper of another cluster does no harm by looking too. */
-    public static void reportMiss(Bucket bucket, String key) {
-        ALL.stream().filter(one -> one.path.covers(bucket.name(), key)).forEach(one -> one.misses.accept(key));
+    @SuppressWarnings("ReferenceEquality") // a proxy may pass equals on to its target
+    private static Optional<Listener> find(KeplerCluster cluster, String bucket, String key, boolean hasSweeper) {
+        List<SweptPath> covering = ALL.stream()
+                .filter(one -> one.hasSweeper == hasSweeper && one.path.covers(bucket, key))
+                .toList();
+        return covering.stream()
+                .filter(one -> one.cluster == cluster || one.cluster.equals(cluster))
+                .findFirst()
+                .or(() -> covering.stream()
+                        .filter(one -> one.mayShareBucketWith(cluster))
+                        .findFirst())
+                .map(one -> one.listener);
     }
 
     /** Two objects may stand for one cluster, as a proxy and its target do. In doubt they do, so that the file stays. */

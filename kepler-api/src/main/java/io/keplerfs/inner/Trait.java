@@ -1,5 +1,16 @@
 package io.keplerfs.inner;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.keplerfs.Notes;
+import io.keplerfs.text.S3Notes;
+import io.keplerfs.work.Hashes;
+import java.nio.ByteBuffer;
+import java.security.MessageDigest;
+import java.util.HexFormat;
+import java.util.Map;
+import java.util.TreeMap;
+
 /**
  * What a condition can require of the current version of a file, or exclude. Options, requests, forwarded writes and the records of
  * uploads carry a trait as a tag, which every release passes on. Only this type knows those texts, and none of them may ever change.
@@ -47,6 +58,40 @@ public sealed interface Trait {
     /** The notes and the hold have this digest. In the removal of a version, that is about this version, and not the current one. */
     record SameNotes(String digest) implements Trait {
         private static final String PREFIX = "notes-";
+        private static final int DIGEST_BYTES = 16;
+
+        /** What a version has for as long as it keeps these notes, with their hold. */
+        public static SameNotes of(Notes notes) {
+            return digest("all", notes, new TreeMap<>(notes.pairs()));
+        }
+
+        /** As {@link #of}, for a caller from whom a gateway hides the notes of S3. */
+        public static SameNotes apartFromS3(Notes notes) {
+            TreeMap<String, String> shown = new TreeMap<>(notes.pairs());
+            shown.keySet().removeIf(S3Notes::isOfS3);
+            return digest("shown", notes, shown);
+        }
+
+        private static SameNotes digest(String scope, Notes notes, Map<String, String> sortedPairs) {
+            MessageDigest digest = Hashes.sha256();
+            add(
+                    digest,
+                    scope + " " + notes.hold().legal() + " "
+                            + notes.hold().until().getEpochSecond());
+            add(digest, notes.tag());
+            sortedPairs.forEach((name, value) -> {
+                add(digest, name);
+                add(digest, value);
+            });
+            return new SameNotes(HexFormat.of().formatHex(digest.digest(), 0, DIGEST_BYTES));
+        }
+
+        private static void add(MessageDigest digest, String text) {
+            byte[] bytes = text.getBytes(UTF_8);
+            digest.update(
+                    ByteBuffer.allocate(Integer.BYTES).putInt(bytes.length).array());
+            digest.update(bytes);
+        }
 
         @Override
         public String tag() {

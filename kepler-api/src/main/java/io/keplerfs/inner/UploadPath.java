@@ -14,7 +14,7 @@ import java.util.HexFormat;
  * @param prefix empty, or a folder with its closing slash
  */
 public record UploadPath(String bucket, String prefix) {
-    /** Below this prefix, a trash has one empty file for each path, whose notes are the state of its sweeps. */
+    /** Below this prefix, a trash has one empty file for each path, whose notes are the state of its sweeps, and a folder with its ledger. */
     public static final String STATES = ".kepler-sweeps/";
 
     /** This note of a trash has the name of its bucket. A bucket without it may belong to anybody. */

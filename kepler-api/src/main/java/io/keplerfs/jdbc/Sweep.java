@@ -20,6 +20,9 @@ import java.util.function.Predicate;
 /**
  * Compares the keys of the rows with the files of a path and with its trash, once. {@link #run} lists the stages. It holds only the hashes
  * of the keys and one page of files, and it rests after each request for as long as that took. Confined to one thread.
+ *
+ * <p>It moves only a file that it has seen go out of use: the {@linkplain StoredKeys#ledger ledger} has the key, and the query does not
+ * return it. Any other file without a row is <i>unclaimed</i>, and waits for a confirmation.
  */
 final class Sweep {
     /** A sweep that finds most of so many files unused suspects the query. Fewer files prove nothing. */
@@ -39,7 +42,13 @@ final class Sweep {
         /** Somebody has vouched for keys that look wrong. */
         CONFIRMED,
         DRY_RUN,
-        RESTORE_PASS
+        RESTORE_PASS,
+        /** Only adds the keys to the ledger. */
+        READING;
+
+        boolean looksAtFiles() {
+            return this != RESTORE_PASS && this != READING;
+        }
     }
 
     /** Keeps other instances from sweeping too. */
@@ -48,10 +57,17 @@ final class Sweep {
 
         /** @param isMoving whether files are about to go to the trash */
         void keep(boolean isMoving) throws KeplerException;
+
+        /** Tells the other instances of a reading, also of one that has failed. */
+        default void hasRead(Instant began, Duration took, boolean isInLedger) {}
     }
 
     private interface Batch {
         void run(List<FileInfo> files) throws KeplerException;
+    }
+
+    private interface Write {
+        void run() throws KeplerException;
     }
 
     /** The keys could not be read to their end. */
@@ -71,6 +87,7 @@ final class Sweep {
     private final Instant unusedBefore;
     private final Instant expiredBefore;
     private final Instant began;
+    private final boolean isTrusted;
     private long filesInUse;
     private long expired;
 
@@ -85,6 +102,7 @@ final class Sweep {
         this.unusedBefore = now.minus(settings.after());
         this.expiredBefore = now.minus(settings.keep());
         this.began = clock.now();
+        this.isTrusted = kind == Kind.CONFIRMED || settings.trustsKeys();
     }
 
     /**
@@ -94,18 +112,24 @@ final class Sweep {
      */
     SweepReport run(Optional<String> obstacle) throws InterruptedException {
         try {
-            KeysInUse keys = readKeys(key -> true);
-            restore(keys);
-            if (kind != Kind.RESTORE_PASS) {
-                countFiles(keys);
-                Optional<String> doubt = obstacle.or(
-                        () -> kind == Kind.CONFIRMED || settings.trustsKeys() ? Optional.empty() : doubtAbout(keys));
+            // The ledger comes first. A later one could have the key of a row that is younger than the reading.
+            StoredKeys ledger = StoredKeys.ledger(settings);
+            KeysInUse seen = ledger.load(claim);
+            KeysInUse keys = readInto(ledger);
+            if (kind != Kind.READING) {
+                restore(keys, seen);
+            }
+            if (kind.looksAtFiles()) {
+                countFiles(keys, seen);
+                Optional<String> doubt = obstacle.or(() -> isTrusted ? Optional.empty() : doubtAbout(keys));
                 doubt.ifPresent(tally::stopBecause);
                 if (doubt.isEmpty()) {
-                    trashUnused(keys);
+                    trashUnused(keys, seen);
                     emptyTrash(keys);
                 }
                 findMissing(keys);
+                // A key that has neither a row nor a file is of no more use.
+                var unused = write(() -> ledger.replaceWith(KeysInUse.union(List.of(keys, seen.marked()))));
             }
         } catch (UnreadableKeysException failure) {
             tally.stopBecause("the keys in use could not be read: " + failure.getMessage());
@@ -113,6 +137,34 @@ final class Sweep {
             tally.stopBecause("the sweep has stopped early: " + failure.getMessage());
         }
         return tally.report(began, clock.now());
+    }
+
+    private KeysInUse readInto(StoredKeys ledger)
+            throws UnreadableKeysException, KeplerException, InterruptedException {
+        Instant asked = clock.now();
+        KeysInUse keys;
+        try {
+            keys = readKeys(key -> true);
+        } catch (UnreadableKeysException | InterruptedException failure) {
+            claim.hasRead(asked, Duration.between(asked, clock.now()).abs(), false);
+            throw failure;
+        }
+        Duration took = Duration.between(asked, clock.now()).abs();
+        claim.hasRead(asked, took, write(() -> ledger.add(keys)));
+        return keys;
+    }
+
+    /** Returns whether it was written. A full trash must not keep the sweep from emptying it, so the sweep goes on. */
+    private boolean write(Write keys) {
+        try {
+            if (kind != Kind.DRY_RUN) {
+                keys.run();
+            }
+            return true;
+        } catch (KeplerException failure) {
+            tally.fail("written (the ledger in " + path.trash() + ")", failure);
+            return false;
+        }
     }
 
     private KeysInUse readKeys(Predicate<String> wanted)
@@ -128,11 +180,17 @@ final class Sweep {
     }
 
     /** It comes first and needs no trust in the keys, because a file that returns needlessly does no harm. */
-    private void restore(KeysInUse keys) throws KeplerException, InterruptedException {
+    private void restore(KeysInUse keys, KeysInUse seen) throws KeplerException, InterruptedException {
+        StoredKeys downloads = StoredKeys.askedFor(settings);
+        KeysInUse asked = downloads.load(claim);
         Predicate<FileInfo> isNamed = entry -> {
             tally.addToTrash(1, entry.sizeBytes());
             expired += isExpired(entry) ? 1 : 0;
             var unused = keys.mark(entry.key());
+            unused = seen.mark(entry.key());
+            if (!keys.contains(entry.key()) && asked.mark(entry.key())) {
+                tally.add(Count.ASKED_FOR, entry.key());
+            }
             return keys.contains(entry.key());
         };
         walkTrash(isNamed, named -> {
@@ -147,24 +205,33 @@ final class Sweep {
                 expired -= isExpired(entry) ? 1 : 0;
             }
         });
+        var unused = write(() -> downloads.replaceWith(asked.marked()));
     }
 
-    private void countFiles(KeysInUse keys) throws KeplerException, InterruptedException {
+    private void countFiles(KeysInUse keys, KeysInUse seen) throws KeplerException, InterruptedException {
         Predicate<FileInfo> count = file -> {
             tally.add(Count.FILES, 1);
+            var unused = seen.mark(file.key());
             if (keys.mark(file.key()) || keys.contains(file.key())) {
                 filesInUse++;
             } else if (mayGo(file)) {
-                tally.add(Count.UNUSED, file.key());
+                tally.add(isKnown(file, seen) ? Count.UNUSED : Count.UNCLAIMED, file.key());
             }
             return false;
         };
         walk(places.files, count, none -> {});
     }
 
-    /** Young files that no row names count for neither side, or a busy day would hide a wrong query. */
+    private boolean isKnown(FileInfo file, KeysInUse seen) {
+        return isTrusted || seen.contains(file.key());
+    }
+
+    /**
+     * Young files that no row names count for neither side, or a busy day would hide a wrong query. Unclaimed ones count, because a query
+     * that has always been wrong must not empty the trash.
+     */
     private Optional<String> doubtAbout(KeysInUse keys) {
-        long unused = tally.count(Count.UNUSED);
+        long unused = tally.count(Count.UNUSED) + tally.count(Count.UNCLAIMED);
         long files = tally.count(Count.FILES);
         String advice =
                 ", so the sweep removes nothing. Check the query with a dry run, and confirm the sweep if it is right."
@@ -180,9 +247,9 @@ final class Sweep {
         return Optional.empty();
     }
 
-    private void trashUnused(KeysInUse keys) throws KeplerException, InterruptedException {
+    private void trashUnused(KeysInUse keys, KeysInUse seen) throws KeplerException, InterruptedException {
         if (tally.count(Count.UNUSED) > 0) {
-            walk(places.files, file -> mayGo(file) && !keys.contains(file.key()), unused -> {
+            walk(places.files, file -> mayGo(file) && !keys.contains(file.key()) && isKnown(file, seen), unused -> {
                 claim.keep(true);
                 for (FileInfo file : kind == Kind.DRY_RUN ? unused : places.moveIn(unused)) {
                     tally.add(Count.TRASHED, 1);

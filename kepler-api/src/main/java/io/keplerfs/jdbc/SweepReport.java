@@ -17,10 +17,12 @@ public final class SweepReport {
     enum Count {
         FILES,
         UNUSED,
+        UNCLAIMED,
         TRASHED,
         RESTORED,
         DELETED,
         MISSING,
+        ASKED_FOR,
         TRASH_FILES,
         TRASH_BYTES;
 
@@ -71,7 +73,10 @@ public final class SweepReport {
         return count(Count.FILES);
     }
 
-    /** How many of these no row names, although they are old enough. */
+    /**
+     * How many of these have gone out of use, and are old enough for the trash. In a confirmed sweep, these are all old files that no row
+     * names.
+     */
     public long unused() {
         return count(Count.UNUSED);
     }
@@ -79,6 +84,19 @@ public final class SweepReport {
     /** The keys of {@link #unused()}. */
     public List<String> unusedKeys() {
         return keysOf(Count.UNUSED);
+    }
+
+    /**
+     * How many old files no row names, although the query has never returned their keys. They come from a crash, or belong to a table that
+     * the query lacks. They stay where they are until a sweep is {@linkplain UploadSweeper#confirm confirmed}.
+     */
+    public long unclaimed() {
+        return count(Count.UNCLAIMED);
+    }
+
+    /** The keys of {@link #unclaimed()}. */
+    public List<String> unclaimedKeys() {
+        return keysOf(Count.UNCLAIMED);
     }
 
     /** How many unused files it has moved to the trash. It is 0 if the keys looked wrong. */
@@ -116,6 +134,16 @@ public final class SweepReport {
         return keysOf(Count.MISSING);
     }
 
+    /** How many files of the trash a download has asked for, although the query does not return their keys. The query may lack their rows. */
+    public long askedFor() {
+        return count(Count.ASKED_FOR);
+    }
+
+    /** The keys of {@link #askedFor()}. */
+    public List<String> askedForKeys() {
+        return keysOf(Count.ASKED_FOR);
+    }
+
     /** How many files of this path the trash holds after the sweep. */
     public long trashFiles() {
         return count(Count.TRASH_FILES);
@@ -141,6 +169,7 @@ public final class SweepReport {
 
     String summary() {
         return "files=" + files() + ", unused=" + unused() + ", trashed=" + trashed() + ", restored=" + restored()
-                + ", deleted=" + deleted() + ", missing=" + missing();
+                + ", deleted=" + deleted() + ", missing=" + missing() + ", unclaimed=" + unclaimed() + ", askedFor="
+                + askedFor();
     }
 }

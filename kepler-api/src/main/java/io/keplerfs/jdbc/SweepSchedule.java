@@ -1,15 +1,22 @@
 package io.keplerfs.jdbc;
 
+import io.keplerfs.Bucket;
+import io.keplerfs.ForbiddenException;
 import io.keplerfs.KeplerException;
+import io.keplerfs.NotFoundException;
 import io.keplerfs.UnavailableException;
 import io.keplerfs.inner.UploadPath;
 import io.keplerfs.text.Escapes;
 import java.lang.System.Logger.Level;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.List;
 import java.util.Optional;
 import java.util.Queue;
 import java.util.concurrent.ArrayBlockingQueue;
+import java.util.concurrent.Semaphore;
 
 /**
  * Decides for one instance when it sweeps, and reports what has happened. One thread calls {@link #step} again and again. All other
@@ -24,6 +31,9 @@ final class SweepSchedule {
     /** One key in the trash starts the pass for all, so further ones may be dropped. */
     private static final int MOST_MISSES = 64;
 
+    /** Links to removed files must not take all threads of a web server. Further downloads do not wait. */
+    private static final int MOST_WAITING_DOWNLOADS = 16;
+
     private static final int MOST_LOGGED_KEYS = 10;
 
     private static final System.Logger log = System.getLogger(UploadSweeper.class.getName());
@@ -32,7 +42,11 @@ final class SweepSchedule {
     private final SweepClock clock;
     private final SweepTurns turns;
     private final Queue<String> misses = new ArrayBlockingQueue<>(MOST_MISSES);
+    private final Semaphore waitingDownloads = new Semaphore(MOST_WAITING_DOWNLOADS);
     private volatile Optional<SweepReport> last = Optional.empty();
+
+    /** This instance wants readings until one has begun after this time. */
+    private volatile Instant readingWantedAfter = SweepState.NEVER;
 
     // Confined to the thread of the steps. The database may have been restored while the application was down.
     private Optional<Instant> sweepWantedSince;
@@ -57,16 +71,71 @@ final class SweepSchedule {
         return UploadPath.isPossibleKey(key) && !misses.contains(key) && misses.offer(key);
     }
 
+    /** The row of a new file may take a while, so the wish lasts for a minute. */
+    void requestReading() {
+        readingWantedAfter = clock.now().plus(SweepState.MINUTE);
+    }
+
+    /** The reading that follows merges the pieces of such calls. */
+    void addToLedger(Collection<String> keys) throws KeplerException {
+        UploadTrash.prepare(settings.cluster(), settings.path());
+        StoredKeys.ledger(settings).add(KeysInUse.of(keys));
+        requestReading();
+    }
+
+    /**
+     * Asks for a restore pass if the key is in the trash, and waits for it if it can begin in time. Returns whether the file exists then.
+     *
+     * @param wakeUp makes the next step begin
+     */
+    boolean awaitReturn(String key, Duration timeout, Runnable wakeUp) throws KeplerException, InterruptedException {
+        if (!UploadPath.isPossibleKey(key)) {
+            return false;
+        }
+        Instant asked = clock.now();
+        Bucket files = settings.cluster().bucket(settings.path().bucket());
+        if (isInTrash(key)) {
+            if (miss(key)) {
+                wakeUp.run();
+            }
+            if (waitingDownloads.tryAcquire()) {
+                try {
+                    while (!files.exists(key) && expectsPass(turns.read().state(), asked, asked.plus(timeout))) {
+                        clock.pause(LOOK_AGAIN_IF_CLAIMED);
+                    }
+                } finally {
+                    waitingDownloads.release();
+                }
+            }
+        }
+        return files.exists(key);
+    }
+
+    private boolean expectsPass(SweepState state, Instant asked, Instant deadline) {
+        boolean hasEnded = state.restoredAt().isAfter(asked)
+                || state.last().filter(sweep -> sweep.time().isAfter(asked)).isPresent();
+        return !hasEnded && state.allowsRestorePass(deadline) && clock.now().isBefore(deadline);
+    }
+
+    /** A client that may not see the trash cannot sweep either, and its health says so. */
+    private boolean isInTrash(String key) throws KeplerException {
+        try {
+            return settings.cluster().bucket(settings.path().trash()).exists(key);
+        } catch (NotFoundException | ForbiddenException noTrash) {
+            return false;
+        }
+    }
+
     /** Does the work that is due, and returns the pause before the next step. */
     Duration step() throws InterruptedException {
         try {
-            isFileAwaited |= isAnyMissInTrash();
+            noteMissesInTrash();
             SweepTurns.Seen seen = turns.read();
             Optional<Sweep.Kind> due = due(seen.state());
             if (due.isPresent() && run(seen, due.get()).isPresent()) {
-                sweepWantedSince = due.get() == Sweep.Kind.RESTORE_PASS ? sweepWantedSince : Optional.empty();
+                sweepWantedSince = due.get().looksAtFiles() ? Optional.empty() : sweepWantedSince;
                 hasJustStarted = false;
-                isFileAwaited = false;
+                isFileAwaited &= due.get() == Sweep.Kind.READING;
             } else {
                 last = seen.state().last();
             }
@@ -81,14 +150,20 @@ final class SweepSchedule {
         }
     }
 
-    private boolean isAnyMissInTrash() throws KeplerException {
-        for (String key = misses.poll(); key != null; key = misses.poll()) {
-            if (!isFileAwaited
-                    && settings.cluster().bucket(settings.path().trash()).exists(key)) {
-                return true;
+    private void noteMissesInTrash() throws KeplerException {
+        List<String> inTrash = new ArrayList<>();
+        for (int looked = 0; looked < MOST_MISSES && !misses.isEmpty(); looked++) {
+            String key = misses.remove();
+            if (isInTrash(key)) {
+                inTrash.add(key);
+                isFileAwaited = true;
             }
         }
-        return false;
+        try {
+            StoredKeys.askedFor(settings).add(KeysInUse.of(inTrash));
+        } catch (KeplerException failure) {
+            log.log(Level.DEBUG, "the report of " + settings.path() + " will lack a download: " + failure);
+        }
     }
 
     private Optional<Sweep.Kind> due(SweepState state) {
@@ -107,6 +182,9 @@ final class SweepSchedule {
             return Optional.of(Sweep.Kind.ORDINARY);
         } else if (hasJustStarted || state.isSecondLookDue(now) || (isFileAwaited && state.allowsRestorePass(now))) {
             return Optional.of(Sweep.Kind.RESTORE_PASS);
+        } else if (state.reading().learnedAt().isBefore(readingWantedAfter)
+                && state.reading().allowsNext(now)) {
+            return Optional.of(Sweep.Kind.READING);
         }
         return Optional.empty();
     }
@@ -155,6 +233,13 @@ final class SweepSchedule {
 
     private void log(SweepReport report, Sweep.Kind kind) {
         String path = settings.path().toString();
+        if (kind == Sweep.Kind.READING) { // The next sweep warns of a lasting problem.
+            log.log(
+                    Level.DEBUG,
+                    "a reading of the keys of " + path + " has ended: "
+                            + report.problem().orElse("no problem"));
+            return;
+        }
         boolean hasChanged = report.trashed() + report.restored() + report.deleted() > 0;
         log.log(
                 hasChanged ? Level.INFO : Level.DEBUG,
@@ -167,11 +252,27 @@ final class SweepSchedule {
                     Level.WARNING,
                     "rows name " + report.missing() + " files that are neither in " + path + " nor in its trash."
                             + " Restore the files from a backup, as docs/java/uploads.md shows, or correct the rows. The first are "
-                            + report.missingKeys().stream()
-                                    .limit(MOST_LOGGED_KEYS)
-                                    .map(Escapes::visible)
-                                    .toList());
+                            + firstOf(report.missingKeys()));
         }
+        if (report.unclaimed() > 0) {
+            log.log(
+                    Level.WARNING,
+                    report.unclaimed() + " files of " + path
+                            + " stay although no row names them, because the query has never returned"
+                            + " their keys. If it lacks a table, add that. Otherwise confirm a sweep, as docs/java/uploads.md shows."
+                            + " The first are " + firstOf(report.unclaimedKeys()));
+        }
+        if (report.askedFor() > 0 && kind.looksAtFiles()) {
+            log.log(
+                    Level.WARNING,
+                    "downloads have asked for " + report.askedFor() + " files in the trash of " + path
+                            + ". If rows name them, extend the query before the files expire. The first are "
+                            + firstOf(report.askedForKeys()));
+        }
+    }
+
+    private static List<String> firstOf(List<String> keys) {
+        return keys.stream().limit(MOST_LOGGED_KEYS).map(Escapes::visible).toList();
     }
 
     private static Duration min(Duration one, Duration other) {

@@ -8,6 +8,8 @@ import java.util.Objects;
 /**
  * Says what an {@link UploadSweeper} sweeps.
  *
+ * @param query the text of the query, or empty for a function
+ * @param revision the application's name for what the keys cover. With the query, it says which ledger counts
  * @param after the age at which a file can count as unused, and the time between two sweeps
  * @param keep how long a file stays in the trash
  * @param trustsKeys whether each sweep counts as confirmed
@@ -16,6 +18,8 @@ record SweepSettings(
         KeplerCluster cluster,
         UploadPath path,
         KeysInUse.Source keys,
+        String query,
+        String revision,
         Duration after,
         Duration keep,
         boolean trustsKeys) {
@@ -28,8 +32,24 @@ record SweepSettings(
         requireInRange("keep", keep, "A row needs that time to get its file back");
     }
 
-    SweepSettings(KeplerCluster cluster, String path, KeysInUse.Source keys) {
-        this(cluster, UploadPath.parse(path), keys, Duration.ofDays(1), Duration.ofDays(30), false);
+    SweepSettings(KeplerCluster cluster, String path, KeysInUse.Source keys, String query) {
+        this(cluster, UploadPath.parse(path), keys, query, "", Duration.ofDays(1), Duration.ofDays(30), false);
+    }
+
+    SweepSettings withRevision(String value) {
+        return new SweepSettings(cluster, path, keys, query, value, after, keep, trustsKeys);
+    }
+
+    SweepSettings withAfter(Duration value) {
+        return new SweepSettings(cluster, path, keys, query, revision, value, keep, trustsKeys);
+    }
+
+    SweepSettings withKeep(Duration value) {
+        return new SweepSettings(cluster, path, keys, query, revision, after, value, trustsKeys);
+    }
+
+    SweepSettings withTrustKeys(boolean value) {
+        return new SweepSettings(cluster, path, keys, query, revision, after, keep, value);
     }
 
     private static void requireInRange(String name, Duration time, String purpose) {

@@ -21,11 +21,17 @@ import java.util.Optional;
  * @param restoredAt when the last restore pass began, or when it ended if it failed
  * @param failures how many sweeps in a row had a problem
  */
-record SweepState(Instant claimedAt, Instant movedAt, Instant restoredAt, int failures, Optional<SweepReport> last) {
+record SweepState(
+        Instant claimedAt,
+        Instant movedAt,
+        Instant restoredAt,
+        int failures,
+        Optional<SweepReport> last,
+        LastReading reading) {
     static final Instant NEVER = Instant.EPOCH;
-    static final SweepState FIRST = new SweepState(NEVER, NEVER, NEVER, 0, Optional.empty());
+    static final SweepState FIRST = new SweepState(NEVER, NEVER, NEVER, 0, Optional.empty(), LastReading.NONE);
 
-    /** The life of a claim, the delay of the second look at the keys, and the least time between two restore passes. */
+    /** The life of a claim, the delay of the second look at the keys, and the least time between two readings or restore passes. */
     static final Duration MINUTE = Duration.ofMinutes(1);
 
     /** Instances that keep starting spend at most this fraction of the time on sweeps. */
@@ -64,8 +70,9 @@ record SweepState(Instant claimedAt, Instant movedAt, Instant restoredAt, int fa
                 && !isRecent(movedAt, failures > 0 && doubled.compareTo(MINUTE) > 0 ? doubled : MINUTE, now);
     }
 
+    /** Only earlier passes count. Otherwise steady uploads would keep each download waiting for the next reading. */
     boolean allowsRestorePass(Instant now) {
-        return !isRecent(restoredAt, MINUTE, now);
+        return !isRecent(restoredAt, reading.rest().plus(reading.took()), now);
     }
 
     /** A time far in the future is not recent either, so that one wrong clock does not stop all sweeps. */
@@ -74,21 +81,29 @@ record SweepState(Instant claimedAt, Instant movedAt, Instant restoredAt, int fa
     }
 
     SweepState claimed(Instant now) {
-        return new SweepState(now, movedAt, restoredAt, failures, last);
+        return new SweepState(now, movedAt, restoredAt, failures, last, reading);
     }
 
     SweepState moving(Instant now) {
-        return new SweepState(claimedAt, now, restoredAt, failures, last);
+        return new SweepState(claimedAt, now, restoredAt, failures, last, reading);
+    }
+
+    SweepState with(LastReading newer) {
+        return new SweepState(claimedAt, movedAt, restoredAt, failures, last, newer);
     }
 
     /** Returns the state without the claim of the work that has this report. */
     SweepState after(Sweep.Kind kind, SweepReport report) {
-        return kind == Sweep.Kind.RESTORE_PASS ? afterRestorePass(report) : afterSweep(report);
+        return switch (kind) {
+            case READING -> claimed(NEVER);
+            case RESTORE_PASS -> afterRestorePass(report);
+            default -> afterSweep(report);
+        };
     }
 
     private SweepState afterSweep(SweepReport report) {
         int inARow = report.problem().isPresent() ? failures + 1 : 0;
-        return new SweepState(NEVER, movedAfter(report), restoredAt, inARow, Optional.of(report));
+        return new SweepState(NEVER, movedAfter(report), restoredAt, inARow, Optional.of(report), reading);
     }
 
     /**
@@ -102,7 +117,8 @@ record SweepState(Instant claimedAt, Instant movedAt, Instant restoredAt, int fa
                 hasFailed && movedAt.equals(NEVER) ? pass.time() : movedAfter(pass),
                 hasFailed ? pass.time().plus(pass.duration()) : pass.time(),
                 hasFailed ? Math.max(1, failures) : failures,
-                last.map(sweep -> including(pass, sweep)));
+                last.map(sweep -> including(pass, sweep)),
+                reading);
     }
 
     private Instant movedAfter(SweepReport run) {
@@ -113,7 +129,8 @@ record SweepState(Instant claimedAt, Instant movedAt, Instant restoredAt, int fa
     private static SweepReport including(SweepReport pass, SweepReport sweep) {
         Map<Count, Long> counts = new EnumMap<>(Count.class);
         for (Count what : Count.values()) {
-            boolean isNewer = pass.problem().isEmpty() && (what == Count.TRASH_FILES || what == Count.TRASH_BYTES);
+            boolean isNewer = pass.problem().isEmpty()
+                    && (what == Count.TRASH_FILES || what == Count.TRASH_BYTES || what == Count.ASKED_FOR);
             counts.put(what, isNewer ? pass.count(what) : sweep.count(what));
         }
         counts.put(Count.RESTORED, sweep.restored() + pass.restored());
@@ -131,6 +148,10 @@ record SweepState(Instant claimedAt, Instant movedAt, Instant restoredAt, int fa
         pairs.put("moved", Long.toString(movedAt.toEpochMilli()));
         pairs.put("restore_pass", Long.toString(restoredAt.toEpochMilli()));
         pairs.put("failures", Integer.toString(failures));
+        pairs.put("learned", Long.toString(reading.learnedAt().toEpochMilli()));
+        pairs.put("read", Long.toString(reading.endedAt().toEpochMilli()));
+        pairs.put("read_millis", Long.toString(reading.took().toMillis()));
+        pairs.put("reading", Long.toString(reading.openSince().toEpochMilli()));
         last.ifPresent(sweep -> {
             pairs.put("began", Long.toString(sweep.time().toEpochMilli()));
             pairs.put("millis", Long.toString(sweep.duration().toMillis()));
@@ -158,7 +179,12 @@ record SweepState(Instant claimedAt, Instant movedAt, Instant restoredAt, int fa
                 Instant.ofEpochMilli(number(notes, "moved")),
                 Instant.ofEpochMilli(number(notes, "restore_pass")),
                 (int) number(notes, "failures"),
-                Optional.of(last).filter(sweep -> !sweep.time().equals(NEVER)));
+                Optional.of(last).filter(sweep -> !sweep.time().equals(NEVER)),
+                new LastReading(
+                        Instant.ofEpochMilli(number(notes, "learned")),
+                        Instant.ofEpochMilli(number(notes, "read")),
+                        Duration.ofMillis(number(notes, "read_millis")),
+                        Instant.ofEpochMilli(number(notes, "reading"))));
     }
 
     /** Returns 0 for a note that is missing or malformed. The state only schedules work, so a fresh start does no harm. */

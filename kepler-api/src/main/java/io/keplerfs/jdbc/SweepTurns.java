@@ -49,7 +49,12 @@ final class SweepTurns {
         Turn turn = new Turn(seen);
         Instant byCluster;
         try {
-            byCluster = turn.write(seen.state().claimed(clock.now())).modifiedAt();
+            SweepState claimed = seen.state().claimed(clock.now());
+            byCluster = turn.write(
+                            kind == Sweep.Kind.READING
+                                    ? claimed.with(claimed.reading().opened(clock.now()))
+                                    : claimed)
+                    .modifiedAt();
         } catch (PreconditionFailedException taken) {
             return Optional.empty();
         }
@@ -75,7 +80,7 @@ final class SweepTurns {
 
     private SweepReport sweep(Sweep.Kind kind, Sweep.Claim claim, Instant now)
             throws KeplerException, InterruptedException {
-        Optional<UploadPath> other = kind == Sweep.Kind.RESTORE_PASS ? Optional.empty() : overlappingPath(now);
+        Optional<UploadPath> other = kind.looksAtFiles() ? overlappingPath(now) : Optional.empty();
         return new Sweep(settings, clock, kind, claim, now).run(other.map(this::describeOverlap));
     }
 
@@ -122,6 +127,7 @@ final class SweepTurns {
     private final class Turn implements Sweep.Claim {
         private Seen seen;
         private boolean hasMoved;
+        private UnaryOperator<LastReading> reading = UnaryOperator.identity();
 
         Turn(Seen seen) {
             this.seen = seen;
@@ -136,6 +142,11 @@ final class SweepTurns {
             if (isFirstMove || !SweepState.isRecent(seen.state().claimedAt(), RENEW_EVERY, now)) {
                 update(state -> state.claimed(now));
             }
+        }
+
+        @Override
+        public void hasRead(Instant began, Duration took, boolean isInLedger) {
+            reading = before -> before.ended(began, took, isInLedger);
         }
 
         /**
@@ -170,7 +181,7 @@ final class SweepTurns {
         void end(UnaryOperator<SweepState> outcome) {
             boolean isInterrupted = Thread.interrupted();
             try {
-                update(outcome);
+                update(state -> outcome.apply(state.with(reading.apply(state.reading()))));
             } catch (KeplerException endsByItself) {
                 // The claim expires, and the work is still due then.
             } finally {

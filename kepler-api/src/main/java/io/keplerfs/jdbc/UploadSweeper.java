@@ -7,6 +7,7 @@ import io.keplerfs.work.IsolatedThreads;
 import java.lang.System.Logger.Level;
 import java.sql.SQLException;
 import java.time.Duration;
+import java.util.Collection;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
@@ -33,14 +34,15 @@ import org.jspecify.annotations.Nullable;
  * <p>One instance at a time <i>sweeps</i>, which means that it compares the keys with the files below the path:
  *
  * <ul>
- *   <li>A file that no row names moves to the trash, once it is older than {@link #withAfter after}.
+ *   <li>A file whose key the query has returned, and no longer returns, moves to the trash once it is older than {@link #withAfter after}.
+ *   <li>Any other file that no row names is {@linkplain SweepReport#unclaimed() unclaimed}, and stays until you {@link #confirm} a sweep.
  *   <li>A file in the trash that a row names comes back, with its type and metadata.
  *   <li>A file that has been in the trash for {@link #withKeep keep} is deleted for good.
  *   <li>A key whose file is nowhere is {@linkplain SweepReport#missing() reported}.
  * </ul>
  *
- * <p><b>The keys must include every file below the path that you want to keep.</b> A sweep removes nothing if they cannot be read, if none
- * is below the path, or if they leave more than half of at least 20 files unused. It cannot notice that a smaller part is lacking.
+ * <p>The cluster keeps a <i>ledger</i> of the keys that the query has returned, and another text of the query begins an empty one. A sweep
+ * removes nothing if the keys cannot be read, if none is below the path, or if they leave more than half of at least 20 files without a row.
  *
  * <p>The trash of the bucket {@code files} is the bucket {@code kepler-trash.files}, which the first sweep creates. The access key of a
  * remote client needs {@code read}, {@code write} and {@code buckets} for it. See docs/java/uploads.md.
@@ -79,23 +81,28 @@ public final class UploadSweeper implements AutoCloseable {
      * @throws IllegalArgumentException if the path or the query is malformed
      */
     public static UploadSweeper of(KeplerCluster cluster, String path, DataSource database, String query) {
-        return new UploadSweeper(new SweepSettings(cluster, path, new KeyQuery(database, query)));
+        return new UploadSweeper(new SweepSettings(cluster, path, new KeyQuery(database, query), query.strip()));
     }
 
     /**
      * Makes a sweeper that takes the keys from a function of the application. Does no I/O.
      *
-     * @param keys returns every key in use, as a query does. It runs up to three times for each sweep, on a thread of the sweeper, which
-     *     closes the stream. It must throw rather than return a part of the keys
+     * @param keys returns every key in use, as a query does. It runs up to three times for each sweep, and for each reading, on a thread of the sweeper, which
+     *     closes the stream. It must throw rather than return a part of the keys. Give each change of it a new {@linkplain
+     *     #withRevision revision}
      * @throws IllegalArgumentException if the path is malformed
      */
     public static UploadSweeper of(KeplerCluster cluster, String path, Callable<Stream<String>> keys) {
         Objects.requireNonNull(keys, "keys");
-        return new UploadSweeper(new SweepSettings(cluster, path, each -> {
-            try (Stream<String> all = keys.call()) {
-                all.sequential().forEach(each);
-            }
-        }));
+        return new UploadSweeper(new SweepSettings(
+                cluster,
+                path,
+                each -> {
+                    try (Stream<String> all = keys.call()) {
+                        all.sequential().forEach(each);
+                    }
+                },
+                ""));
     }
 
     /**
@@ -106,8 +113,7 @@ public final class UploadSweeper implements AutoCloseable {
      */
     public UploadSweeper withAfter(Duration age) {
         requireUnstarted();
-        return new UploadSweeper(new SweepSettings(
-                settings.cluster(), settings.path(), settings.keys(), age, settings.keep(), settings.trustsKeys()));
+        return new UploadSweeper(settings.withAfter(age));
     }
 
     /**
@@ -118,21 +124,31 @@ public final class UploadSweeper implements AutoCloseable {
      */
     public UploadSweeper withKeep(Duration time) {
         requireUnstarted();
-        return new UploadSweeper(new SweepSettings(
-                settings.cluster(), settings.path(), settings.keys(), settings.after(), time, settings.trustsKeys()));
+        return new UploadSweeper(settings.withKeep(time));
     }
 
     /**
-     * Returns a new sweeper that needs no {@linkplain #confirm confirmation} if most files, or all, are unused. That is normal if the rows
-     * live shorter than {@link #withAfter after}, as those of imports do. A wrong query then moves all files that it lacks to the trash,
-     * and they are deleted after {@link #withKeep keep}.
+     * Returns a new sweeper whose every sweep counts as {@linkplain #confirm confirmed}, and whose query may have a {@code LIMIT}. That
+     * suits rows that live shorter than {@link #withAfter after}, as those of imports do. A wrong query then moves all files that it lacks
+     * to the trash, and they are deleted after {@link #withKeep keep}.
      *
      * @param trust the default is false
      */
     public UploadSweeper withTrustKeys(boolean trust) {
         requireUnstarted();
-        return new UploadSweeper(new SweepSettings(
-                settings.cluster(), settings.path(), settings.keys(), settings.after(), settings.keep(), trust));
+        return new UploadSweeper(settings.withTrustKeys(trust));
+    }
+
+    /**
+     * Returns a new sweeper that names what its keys cover. Another name begins an empty ledger, as another text of a query does. Change
+     * it whenever a function, or a view behind the query, gains or loses a table. A release that is rolled back then removes no file of
+     * that table.
+     *
+     * @param name any text. The default is empty
+     */
+    public UploadSweeper withRevision(String name) {
+        requireUnstarted();
+        return new UploadSweeper(settings.withRevision(Objects.requireNonNull(name, "name")));
     }
 
     /**
@@ -140,22 +156,51 @@ public final class UploadSweeper implements AutoCloseable {
      * KeplerTemplate} of this process leaves the files below the path to the sweep.
      *
      * @return this sweeper
-     * @throws IllegalArgumentException if the database rejects the query, or if a running sweeper of this cluster has an overlapping path.
-     *     A missing table and a database that is down are only logged, because they may be there for the first sweep
+     * @throws IllegalArgumentException if the database rejects the query, if the query limits its rows, or if a running sweeper of this
+     *     cluster has an overlapping path. A missing table and a database that is down are only logged, because they may be there for the first sweep
      * @throws IllegalStateException if this sweeper was started or closed before
      */
     public synchronized UploadSweeper start() {
         requireUnstarted();
+        requireAllRows();
         if (settings.keys() instanceof KeyQuery query) {
             check(query);
         }
-        registration = SweptPath.sweep(settings.cluster(), settings.path(), key -> {
-            if (schedule.miss(key)) {
-                wakeUps.release();
-            }
-        });
+        registration = SweptPath.sweep(settings.cluster(), settings.path(), new ForTemplates());
         var unused = begin(this::sweepRegularly);
         return this;
+    }
+
+    private void requireAllRows() {
+        if (!settings.trustsKeys()) {
+            PartialQueries.refuse(settings.query());
+        }
+    }
+
+    private final class ForTemplates implements SweptPath.Listener {
+        @Override
+        public void requestReading() {
+            schedule.requestReading();
+        }
+
+        @Override
+        public void addToLedger(Collection<String> keys) throws KeplerException {
+            schedule.addToLedger(keys);
+        }
+
+        @Override
+        public boolean awaitReturn(String key, Duration timeout) throws KeplerException, InterruptedException {
+            return schedule.awaitReturn(key, timeout, wakeUps::release);
+        }
+    }
+
+    /**
+     * Asks this started sweeper to read the keys within about a minute, and returns at once. Call it after you have committed the row of a
+     * new file, which {@code KeplerTemplate.store} does by itself. Otherwise a row that comes and goes between two sweeps leaves its file
+     * unclaimed. The readings of all instances are a minute apart, and take at most 1 % of the time.
+     */
+    public void requestReading() {
+        schedule.requestReading();
     }
 
     private synchronized void requireUnstarted() {
@@ -201,8 +246,10 @@ public final class UploadSweeper implements AutoCloseable {
      *
      * @return what has happened. <b>Look at its {@linkplain SweepReport#problem() problem}</b>, which a failed or doubted query causes
      * @throws KeplerException if the cluster does not let the sweep begin
+     * @throws IllegalArgumentException if the query limits its rows
      */
     public SweepReport sweep() throws KeplerException, InterruptedException {
+        requireAllRows();
         return await(Sweep.Kind.ORDINARY);
     }
 
@@ -212,8 +259,9 @@ public final class UploadSweeper implements AutoCloseable {
     }
 
     /**
-     * As {@link #sweep}, but also if there is no key, or if most files are unused. Call it after a {@link #dryRun} has shown that this is
-     * right. It counts for this one sweep, which reads the keys anew.
+     * As {@link #sweep}, but it moves the {@linkplain SweepReport#unclaimed() unclaimed} files too, and it also acts if there is no key, or
+     * if most files are unused. Call it after a {@link #dryRun} has shown that this is right.
+     * It counts for this one sweep, which reads the keys anew.
      */
     public SweepReport confirm() throws KeplerException, InterruptedException {
         return await(Sweep.Kind.CONFIRMED);

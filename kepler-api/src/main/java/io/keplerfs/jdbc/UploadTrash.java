@@ -13,10 +13,12 @@ import io.keplerfs.ForbiddenException;
 import io.keplerfs.KeplerCluster;
 import io.keplerfs.KeplerException;
 import io.keplerfs.NotFoundException;
+import io.keplerfs.Notes;
 import io.keplerfs.Piece;
 import io.keplerfs.PreconditionFailedException;
 import io.keplerfs.PutOptions;
 import io.keplerfs.Waiting;
+import io.keplerfs.inner.Trait;
 import io.keplerfs.inner.UploadPath;
 import io.keplerfs.text.Escapes;
 import io.keplerfs.text.S3Notes;
@@ -25,6 +27,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BiConsumer;
+import java.util.function.Function;
 
 /**
  * Moves batches of files between a bucket and its trash, which is a bucket of its own with the same keys. Each method returns the files
@@ -39,11 +42,15 @@ import java.util.function.BiConsumer;
  *   <li>An entry leaves the trash early only after the same sweep has made a new version of the file from it. Any delete that relies on
  *       the entry names an older version, and fails. All other entries stay until they expire, also beside their file.
  * </ol>
+ *
+ * <p>A node also removes the entry for a delete of the file that names no version. So every delete of a sweep must name one.
  */
 final class UploadTrash {
     /** A copy keeps its S3 grants for its return. This ownership takes their effect away meanwhile. */
     private static final String IGNORES_GRANTS =
             "<OwnershipControls><Rule><ObjectOwnership>BucketOwnerEnforced</ObjectOwnership></Rule></OwnershipControls>";
+
+    private static final String MOVED = "moved to the trash";
 
     final Bucket files;
     final Bucket trash;
@@ -110,7 +117,44 @@ final class UploadTrash {
         }
         List<Optional<KeplerException>> outcomes =
                 copy(trash, copies).stream().map(CopyResult::failure).toList();
-        return delete(files, succeeded(unchanged, outcomes, "moved to the trash"), "moved to the trash");
+        return deleteIfSame(succeeded(unchanged, outcomes, MOVED));
+    }
+
+    /** A file that is refused although it looks unchanged has notes that this caller may not see. So the second attempt leaves those out. */
+    private List<FileInfo> deleteIfSame(List<FileInfo> copied) throws KeplerException {
+        List<FileInfo> deleted = new ArrayList<>();
+        List<FileInfo> open = copied;
+        for (Function<Notes, Trait> same :
+                List.<Function<Notes, Trait>>of(Trait.SameNotes::of, Trait.SameNotes::apartFromS3)) {
+            List<Optional<KeplerException>> outcomes = delete(
+                    files,
+                    open,
+                    file -> DeleteOptions.ifMatch(file.etag())
+                            .withIfTag(same.apply(file.notes()).tag()));
+            deleted.addAll(succeeded(open, outcomes, MOVED));
+            open = refusedThoughUnchanged(open, outcomes);
+        }
+        for (FileInfo file : open) {
+            fail(
+                    MOVED,
+                    file,
+                    new PreconditionFailedException(
+                            "a node cannot compare its notes. Update all nodes to this release"));
+        }
+        return deleted;
+    }
+
+    private List<FileInfo> refusedThoughUnchanged(List<FileInfo> batch, List<Optional<KeplerException>> outcomes)
+            throws KeplerException {
+        List<FileInfo> refused = new ArrayList<>();
+        for (int i = 0; i < batch.size(); i++) {
+            FileInfo file = batch.get(i);
+            if (outcomes.get(i).orElse(null) instanceof PreconditionFailedException
+                    && files.find(file.key()).filter(now -> isSame(now, file)).isPresent()) {
+                refused.add(file);
+            }
+        }
+        return refused;
     }
 
     private static boolean isSame(FileInfo now, FileInfo listed) {
@@ -164,7 +208,10 @@ final class UploadTrash {
 
     /** Deletes entries of the trash for good. */
     List<FileInfo> erase(List<FileInfo> entries) throws KeplerException {
-        return delete(trash, entries, "deleted from the trash");
+        return succeeded(
+                entries,
+                delete(trash, entries, entry -> DeleteOptions.ifMatch(entry.etag())),
+                "deleted from the trash");
     }
 
     private static List<Optional<FileInfo>> find(Bucket bucket, List<FileInfo> files) throws KeplerException {
@@ -181,12 +228,18 @@ final class UploadTrash {
         return copies.isEmpty() ? List.of() : target.copyBatch(copies);
     }
 
-    private List<FileInfo> delete(Bucket bucket, List<FileInfo> versions, String action) throws KeplerException {
+    private static List<Optional<KeplerException>> delete(
+            Bucket bucket, List<FileInfo> versions, Function<FileInfo, DeleteOptions> condition)
+            throws KeplerException {
         List<Deletion> deletions = versions.stream()
-                .map(file -> Deletion.of(file.key()).withOptions(DeleteOptions.ifMatch(file.etag())))
+                .map(file -> Deletion.of(file.key()).withOptions(condition.apply(file)))
                 .toList();
         List<DeleteResult> results = deletions.isEmpty() ? List.of() : bucket.deleteBatch(deletions);
-        return succeeded(versions, results.stream().map(DeleteResult::failure).toList(), action);
+        return results.stream().map(DeleteResult::failure).toList();
+    }
+
+    private void fail(String action, FileInfo file, KeplerException cause) {
+        failures.accept(action + " (" + Escapes.visible(file.key()) + ")", cause);
     }
 
     private List<FileInfo> succeeded(List<FileInfo> batch, List<Optional<KeplerException>> outcomes, String action) {
@@ -196,7 +249,7 @@ final class UploadTrash {
             if (failure == null) {
                 done.add(batch.get(i));
             } else if (!(failure instanceof PreconditionFailedException || failure instanceof NotFoundException)) {
-                failures.accept(action + " (" + Escapes.visible(batch.get(i).key()) + ")", failure);
+                fail(action, batch.get(i), failure);
             }
         }
         return done;

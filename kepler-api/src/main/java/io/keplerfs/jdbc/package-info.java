@@ -10,7 +10,7 @@
  *
  * <p>{@code UploadSweeper} asks the database, because no callback of a transaction can know which keys the rows have: a lost update, a
  * cascade or a restore changes them unseen. The price is that an unused file stays for days. {@code SweepSchedule} decides when an instance
- * sweeps, {@code SweepTurns} keeps the others out, {@code Sweep} compares, and {@code UploadTrash} moves files. The trash is a bucket of its
+ * sweeps, {@code SweepTurns} keeps the others out, {@code Sweep} compares, {@code StoredKeys} keeps the ledger, and {@code UploadTrash} moves files. The trash is a bucket of its
  * own, because policies, links and access keys end at a bucket, and because versioning cannot be turned off again.
  *
  * <p>{@code KeplerOutbox} takes no lock, because databases differ in how they lock, and a lock row for each key would

@@ -9,20 +9,25 @@ import io.keplerfs.KeplerCluster;
 import io.keplerfs.KeplerException;
 import io.keplerfs.NotFoundException;
 import io.keplerfs.PutOptions;
+import io.keplerfs.UnavailableException;
 import io.keplerfs.admin.AccessKeys;
 import io.keplerfs.admin.ClusterAdmin;
 import io.keplerfs.base.wire.FileNames;
 import io.keplerfs.inner.SweptPath;
-import io.keplerfs.values.VersionId;
+import io.keplerfs.text.Escapes;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
 import java.net.URI;
 import java.time.Duration;
+import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.UUID;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 import org.springframework.core.io.Resource;
 import org.springframework.http.RequestEntity;
 import org.springframework.http.ResponseEntity;
@@ -30,10 +35,10 @@ import org.springframework.util.ClassUtils;
 import org.springframework.web.multipart.MultipartFile;
 
 /**
- * Stores uploads, deletes them and serves them. Thread-safe.
+ * Stores uploads and serves them. Thread-safe.
  *
  * <p>Call {@link #store} in the transaction that writes the row with the file's key, and set {@code kepler.uploads}. Then the rows decide
- * which files stay, and the application deletes none. Without that setting, call {@link #deleteAfterCommit}. See
+ * which files stay, and the application deletes none. See
  * docs/java/spring.md#files-and-transactions.
  *
  * <p>It is a bean if the application has spring-web. Without that module, Spring cannot inspect this class, so call the constructor and
@@ -54,6 +59,8 @@ public class KeplerTemplate {
     private static final boolean HAS_TRANSACTIONS = ClassUtils.isPresent(
             "org.springframework.transaction.support.TransactionSynchronization",
             KeplerTemplate.class.getClassLoader());
+
+    private static final Logger log = LoggerFactory.getLogger(KeplerTemplate.class);
 
     private final KeplerCluster cluster;
 
@@ -87,8 +94,7 @@ public class KeplerTemplate {
 
     /**
      * Stores a stream under a new key, and never replaces a file. On return, the file is durable and can be read. If the thread is in a
-     * transaction that then rolls back, this version is removed for good. If the commit fails, the file stays, because the database may
-     * have committed.
+     * transaction that then rolls back, the file stays. Below a path of {@code kepler.uploads}, a sweep then removes it unless a row names it.
      *
      * @param prefix the start of the key, such as {@code "invoices/"}, or empty. A random UUID follows it
      * @param name any text, which ends the key after a hyphen unless it is null or blank. Slashes, backslashes, control characters and
@@ -108,11 +114,11 @@ public class KeplerTemplate {
                 : PutOptions.defaults().withContentTypeOf(ending);
         try {
             FileInfo stored = bucket.put(key, content, options);
-            removeAfterRollback(bucket, key, stored.version());
+            tellSweeper(bucket, stored.key());
             return stored;
         } catch (IOException failure) {
-            if (failure instanceof IndeterminateException unknown) {
-                removeAfterRollback(bucket, key, unknown.version());
+            if (failure instanceof IndeterminateException) {
+                tellSweeper(bucket, key);
             }
             throw new UncheckedIOException(failure);
         }
@@ -122,48 +128,58 @@ public class KeplerTemplate {
         return USABLE_TYPE.matcher(contentType).matches() && !contentType.equals(FileInfo.DEFAULT_CONTENT_TYPE);
     }
 
-    private void removeAfterRollback(Bucket bucket, String key, VersionId version) {
-        if (isInTransaction()) {
-            TransactionFiles.removeAfterRollback(bucket, key, version, isSwept(bucket, key));
-        }
+    private void tellSweeper(Bucket bucket, String storedKey) {
+        sweeperOf(bucket, storedKey).ifPresent(sweeper -> {
+            sweeper.requestReading();
+            if (isInTransaction()) {
+                TransactionFiles.current(KeplerTemplate::addToLedger).hasStored(sweeper, storedKey);
+            }
+        });
     }
 
     /**
-     * Deletes a file once the transaction of this thread has committed, or at once if there is none. A missing file is no error. A bucket
-     * that keeps versions adds a marker. Call it after you have changed the row, because a checked or caught exception in between would
-     * commit the delete alone.
+     * Tells the sweep that a row no longer needs a file, once the transaction of this thread has committed, or at once if there is none.
+     * <b>It deletes nothing.</b> A later sweep moves the file to the trash, unless the query returns its key.
      *
-     * <p>In a transaction, this call looks up the present version, which needs the right to read. If the file is written again before
-     * the commit, it stays. If the delete fails after the commit, the log names the file, and nothing is thrown. The file also
-     * stays, and the log names it, if the commit is uncertain, as after a caught deadlock or while a second database has not committed.
-     *
-     * <p>Below a path of {@code kepler.uploads}, or of a running {@link io.keplerfs.jdbc.UploadSweeper}, this call does nothing. The sweep
-     * removes the file once no row names it.
-     *
-     * <p><b>Elsewhere, give a JPA entity that holds a key a {@code @Version} attribute.</b> Hibernate writes every column of an entity. Without a
-     * version, a concurrent transaction that changes another column writes the old key back (a lost update), and that file is gone.
+     * <p>A sweep notices by itself that a row has gone. So this call matters only for a key that the query may never have returned, such
+     * as that of a row which has lived for seconds. If the cluster cannot be told, the log says so, and the file may stay as unclaimed.
      *
      * @param key if it is null, as for a row without a file, the call does nothing
-     * @throws UncheckedIOException around a {@link KeplerException}, if the lookup or the immediate delete fails
-     * @throws IllegalStateException in a read-only transaction
+     * @throws IllegalStateException if the file is below no path of {@code kepler.uploads}, or of a running {@link
+     *     io.keplerfs.jdbc.UploadSweeper}
      */
     public void deleteAfterCommit(Bucket bucket, @Nullable String key) {
-        if (key == null || isSwept(bucket, key)) {
+        if (key == null) {
             return;
         }
-        try {
-            if (isInTransaction()) {
-                TransactionFiles.deleteAfterCommit(bucket, key);
-            } else if (!HAS_TRANSACTIONS || !TransactionFiles.keepIfUnreported(bucket, key)) {
-                bucket.delete(key);
-            }
-        } catch (KeplerException failure) {
-            throw new UncheckedIOException(failure);
+        SweptPath.Listener sweeper = sweeperOf(bucket, key)
+                .orElseThrow(
+                        () -> new IllegalStateException(
+                                "cannot delete " + bucket.name() + "/" + Escapes.visible(key)
+                                        + " after the commit, because only the database knows whether a row still names it. Add its folder to"
+                                        + " kepler.uploads, or call Bucket.delete yourself after the commit. See docs/java/uploads.md"));
+        if (isInTransaction()) {
+            TransactionFiles.current(KeplerTemplate::addToLedger).hasGivenUp(sweeper, key);
+        } else {
+            addToLedger(sweeper, List.of(key));
         }
     }
 
-    private boolean isSwept(Bucket bucket, String key) {
-        return SweptPath.covers(cluster, bucket, key);
+    /** The rows have changed already, so a failure is only logged. */
+    private static void addToLedger(SweptPath.Listener sweeper, List<String> keys) {
+        try {
+            sweeper.addToLedger(keys);
+        } catch (KeplerException | IllegalStateException failure) {
+            log.warn(
+                    "{} files, such as {}, may stay as unclaimed, because their ledger could not be written: {}",
+                    keys.size(),
+                    Escapes.visible(keys.get(0)),
+                    failure.toString());
+        }
+    }
+
+    private Optional<SweptPath.Listener> sweeperOf(Bucket bucket, String key) {
+        return SweptPath.find(cluster, bucket.name(), key);
     }
 
     private static boolean isInTransaction() {
@@ -175,6 +191,7 @@ public class KeplerTemplate {
      * the client mode. See {@link AccessKeys#signUpload}.
      */
     public URI signUpload(String bucket, String key, long maxBytes, Duration lifetime) throws KeplerException {
+        SweptPath.find(cluster, bucket, key).ifPresent(SweptPath.Listener::requestReading);
         return ClusterAdmin.of(cluster).accessKeys().signUpload(bucket, key, maxBytes, lifetime);
     }
 
@@ -184,6 +201,9 @@ public class KeplerTemplate {
      *
      * <p>The response has the headers of an {@link io.keplerfs.HttpAnswer}. One is {@code Content-Security-Policy: sandbox}, so that an uploaded page
      * or picture runs no script in the origin of the application.
+     *
+     * <p>If the file is in the trash of {@code kepler.uploads}, the call waits up to 30 s for a reading of the keys, and serves the file if
+     * a row names it.
      *
      * @param request a parameter of the controller's method, which Spring MVC fills in
      * @throws NotFoundException if the file does not exist
@@ -207,12 +227,25 @@ public class KeplerTemplate {
         return new FileResponse(snapshot(bucket, key), request, disposition).build();
     }
 
-    private static FileSnapshot snapshot(Bucket bucket, String key) throws KeplerException {
+    private FileSnapshot snapshot(Bucket bucket, String key) throws KeplerException {
+        GetOptions options = GetOptions.defaults();
         try {
-            return bucket.snapshot(key, GetOptions.defaults());
+            return bucket.snapshot(key, options);
         } catch (NotFoundException missing) {
-            SweptPath.reportMiss(bucket, key);
-            throw missing;
+            if (!comesBack(bucket, key, options.timeout())) {
+                throw missing;
+            }
+            return bucket.snapshot(key, options);
+        }
+    }
+
+    private boolean comesBack(Bucket bucket, String key, Duration timeout) throws KeplerException {
+        Optional<SweptPath.Listener> sweeper = sweeperOf(bucket, key);
+        try {
+            return sweeper.isPresent() && sweeper.get().awaitReturn(key, timeout);
+        } catch (InterruptedException interrupted) {
+            Thread.currentThread().interrupt();
+            throw new UnavailableException("the download was interrupted while it waited for the trash", interrupted);
         }
     }
 

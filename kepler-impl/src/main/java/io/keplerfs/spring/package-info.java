@@ -8,8 +8,7 @@
  *   <li>Properties: {@code KeplerProperties} reads them, {@code NodeProperties} makes the options of a node, and {@code
  *       PropertyNames} finds misspelt ones. {@code SetupException} says what to correct.
  *   <li>Web: {@code FileResponse} answers a request for a file, and {@code KeplerExceptionHandler} one that has failed.
- *   <li>Transactions: {@code TransactionFiles} deletes files when a transaction ends, and {@code TransactionChecks} tells it when
- *       Spring's report of that end cannot be trusted. It asks {@code BoundResources} and {@code TransactionMark}.
+ *   <li>Transactions: {@code TransactionFiles} tells the sweepers when a transaction ends.
  *   <li>Uploads: {@code UploadSettings} reads {@code kepler.uploads}, and {@code UploadSweeps} starts its sweepers. {@code SweepAnswers} and
  *       {@code SweepMeters} show them.
  *   <li>Health: {@code HealthReport} is the same for both versions of Spring Boot, and {@code ProbeGroups} adds it to the probes.
@@ -23,12 +22,8 @@
  * The price is that {@code /actuator/configprops} lists nothing.
  *
  * <p><b>Transactions.</b> {@code KeplerTemplate} sees the transaction that a {@code PlatformTransactionManager} has bound to the calling
- * thread. Its calls act at once in a reactive transaction, and in an {@code afterCompletion}
- * callback, where a {@code @TransactionalEventListener} runs by default. In a transaction of JDBC or JPA with
- * {@code SYNCHRONIZATION_NEVER}, all files stay, and the log names only those of {@code deleteAfterCommit}. If a callback marks the
- * transaction as rollback-only just before the commit, Spring commits but reports a rollback, except with JPA and JTA. The outcome then
- * counts as unknown. If an application server rolls back a JTA transaction that Spring has only joined, the files stay. Spring announces a
- * rollback to a savepoint before it tries it, so do not commit after that rollback has failed.
+ * thread. It sees none in a reactive transaction, with {@code SYNCHRONIZATION_NEVER}, and in an {@code afterCompletion} callback. It also
+ * ignores savepoints. The file of a rollback that it does not see stays as unclaimed.
  *
  * <p><b>Names in paths.</b> Spring cuts a path variable off at a semicolon, unless the caller sends {@code %3B}.
  *

@@ -149,11 +149,14 @@ class RemoteSweepTest {
     }
 
     private void awaitUnused(String... keys) {
-        UploadSweeper embedded = sweeper(cluster);
+        UploadSweeper embedded = sweeper(cluster).withTrustKeys(true);
         await().untilAsserted(() -> assertThat(embedded.dryRun().unusedKeys()).containsExactlyInAnyOrder(keys));
     }
 
     private void moveToTrash(UploadSweeper sweeper, String... keys) throws Exception {
+        rows.addAll(List.of(keys));
+        assertThat(sweeper.sweep().problem()).isEmpty();
+        rows.removeAll(List.of(keys));
         awaitUnused(keys);
         SweepReport report = sweeper.sweep();
         assertThat(report.problem()).isEmpty();
@@ -209,6 +212,20 @@ class RemoteSweepTest {
         assertThat(sweeper.sweep().deletedKeys()).containsExactly("docs/unused");
         assertThat(keysOf(trash)).isEmpty();
         assertThat(files.stream("").map(FileInfo::key)).containsExactly(USED, "other/unused");
+    }
+
+    @Test
+    void aDeleteOfAClientOrOfS3TakesItsKeyFromTheTrash() throws Exception {
+        files.put("docs/a", TEXT);
+        files.put("docs/b", TEXT);
+        files.put("docs/c", TEXT);
+        moveToTrash(sweeper(Caller.FEWEST_RIGHTS), "docs/a", "docs/b", "docs/c");
+        Bucket remote = connect(readAndWrite()).bucket(files.name());
+
+        remote.delete("docs/a");
+        s3.delete(files.name() + "/docs/b").send().hasStatus(204);
+
+        assertThat(keysOf(trash)).containsExactly("docs/c");
     }
 
     @Test

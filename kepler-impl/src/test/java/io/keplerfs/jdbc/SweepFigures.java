@@ -3,6 +3,7 @@ package io.keplerfs.jdbc;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.keplerfs.Bucket;
+import io.keplerfs.KeplerCluster;
 import io.keplerfs.KeplerNode;
 import io.keplerfs.KeplerOptions;
 import io.keplerfs.PutOptions;
@@ -35,7 +36,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /**
  * Sweeps many files beside clients, and prints the times of the sweeps and the latency of the clients. One heap holds a node with a store
- * on disk, the sweeper and the clients. The rows are in PostgreSQL, and name 95 % of the files.
+ * on disk, the sweeper and the clients. The rows are in PostgreSQL, and 5 % of them are deleted after a first reading.
  *
  * <pre>{@code
  * mvn -B test -Psim -pl kepler-api,kepler-impl -Dsurefire.failIfNoSpecifiedTests=false -Dtest=SweepFigures -Dfiles=100000 \
@@ -48,6 +49,7 @@ import org.junit.jupiter.api.io.TempDir;
 class SweepFigures {
     private static final int FILES = Integer.getInteger("files", 100_000);
     private static final Duration WINDOW = Duration.ofSeconds(Long.getLong("seconds", 10));
+    private static final String QUERY = "SELECT file_key FROM document";
     private static final int UNUSED_EVERY = 20;
     private static final int PUTS_AT_ONCE = 512;
     private static final int ROWS_PER_INSERT = 10_000;
@@ -90,10 +92,10 @@ class SweepFigures {
             assertThat(node.awaitReady(Duration.ofMinutes(5))).isTrue();
             DataSource database = UrlDataSource.of(server.url());
             insertRows(database);
-            UploadSweeper sweeper = UploadSweeper.of(
-                            node.cluster(), "files/documents/", database, "SELECT file_key FROM document")
+            UploadSweeper sweeper = UploadSweeper.of(node.cluster(), "files/documents/", database, QUERY)
                     .withAfter(Duration.ofSeconds(1));
             System.out.printf(Locale.ROOT, "%,d files in a heap of %d MiB%n", FILES, heapBytes >> 20);
+            measureReadings(node.cluster(), database);
             measure(node.cluster().bucket("files"), sweeper);
         } finally {
             server.stop();
@@ -157,12 +159,37 @@ class SweepFigures {
             statement.execute("CREATE TABLE document (file_key TEXT)");
             for (int from = 0; from < FILES; from += ROWS_PER_INSERT) {
                 Object[] keys = IntStream.range(from, Math.min(FILES, from + ROWS_PER_INSERT))
-                        .filter(number -> number % UNUSED_EVERY != 0)
                         .mapToObj(SweepFigures::key)
                         .toArray();
                 insert.setArray(1, connection.createArrayOf("text", keys));
                 insert.execute();
             }
+            statement.execute("VACUUM ANALYZE document");
+        }
+    }
+
+    /** Fills the ledger, times three readings that each learn one key, and deletes the rows of the files that are to move. */
+    private static void measureReadings(KeplerCluster cluster, DataSource database) throws Exception {
+        SweepTurns turns = new SweepTurns(
+                new SweepSettings(cluster, "files/documents/", new KeyQuery(database, QUERY), QUERY),
+                SweepClock.PROCESS);
+        try (Connection connection = database.getConnection();
+                Statement statement = connection.createStatement()) {
+            for (int reading = 0; reading < 4; reading++) {
+                statement.execute("INSERT INTO document VALUES ('documents/brief-" + reading + "')");
+                SweepReport report = turns.run(turns.read(), Sweep.Kind.READING).orElseThrow();
+                assertThat(report.problem()).isEmpty();
+                LastReading last = turns.read().state().reading();
+                System.out.printf(
+                        Locale.ROOT,
+                        "reading %d: the query takes %.2f s of %.2f s, and the next may follow after %d s%n",
+                        reading,
+                        last.took().toMillis() / 1e3,
+                        report.duration().toMillis() / 1e3,
+                        last.rest().toSeconds());
+            }
+            statement.execute("DELETE FROM document WHERE file_key LIKE 'documents/brief-%'"
+                    + " OR substring(file_key FROM ' (\\d+)\\.pdf')::int % " + UNUSED_EVERY + " = 0");
             // Otherwise PostgreSQL would do this work during one of the windows.
             statement.execute("VACUUM ANALYZE document");
             statement.execute("CHECKPOINT");

@@ -4,6 +4,7 @@ import io.keplerfs.KeplerCluster;
 import io.keplerfs.KeplerException;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.Collection;
 import java.util.Optional;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
@@ -20,29 +21,41 @@ public final class VirtualSweeper {
     public VirtualSweeper(
             KeplerCluster cluster,
             String path,
+            String query,
             Keys keys,
             Duration after,
             Duration keep,
             Supplier<Instant> now,
             Consumer<Duration> pause) {
-        SweepSettings usual = new SweepSettings(cluster, path, keys::forEach);
-        schedule = new SweepSchedule(
-                new SweepSettings(cluster, usual.path(), usual.keys(), after, keep, false), new SweepClock() {
-                    @Override
-                    public Instant now() {
-                        return now.get();
-                    }
+        SweepSettings usual = new SweepSettings(cluster, path, keys::forEach, query);
+        schedule = new SweepSchedule(usual.withAfter(after).withKeep(keep), new SweepClock() {
+            @Override
+            public Instant now() {
+                return now.get();
+            }
 
-                    @Override
-                    public void pause(Duration time) {
-                        pause.accept(time);
-                    }
-                });
+            @Override
+            public void pause(Duration time) {
+                pause.accept(time);
+            }
+        });
     }
 
     /** Does the work that is due, and returns the pause before the next step. */
     public Duration step() throws InterruptedException {
         return schedule.step();
+    }
+
+    public void requestReading() {
+        schedule.requestReading();
+    }
+
+    public void addToLedger(Collection<String> keys) throws KeplerException {
+        schedule.addToLedger(keys);
+    }
+
+    public boolean awaitReturn(String key, Duration timeout) throws KeplerException, InterruptedException {
+        return schedule.awaitReturn(key, timeout, () -> {});
     }
 
     public void miss(String key) {

@@ -5,7 +5,7 @@ import org.springframework.transaction.support.AbstractPlatformTransactionManage
 import org.springframework.transaction.support.DefaultTransactionStatus;
 
 /** Runs Spring's transactions and their callbacks without a database. */
-final class EmptyTransactions extends AbstractPlatformTransactionManager {
+public final class EmptyTransactions extends AbstractPlatformTransactionManager {
     @Override
     protected Object doGetTransaction() {
         return new Object();

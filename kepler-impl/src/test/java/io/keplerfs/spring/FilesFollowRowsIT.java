@@ -2,6 +2,7 @@ package io.keplerfs.spring;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
 import static org.springframework.transaction.TransactionDefinition.PROPAGATION_NESTED;
 import static org.springframework.transaction.TransactionDefinition.PROPAGATION_NOT_SUPPORTED;
 import static org.springframework.transaction.TransactionDefinition.PROPAGATION_REQUIRED;
@@ -15,6 +16,8 @@ import io.keplerfs.InMemoryNetwork;
 import io.keplerfs.KeplerNode;
 import io.keplerfs.NotFoundException;
 import io.keplerfs.jdbc.DatabaseServer;
+import io.keplerfs.jdbc.SweepReport;
+import io.keplerfs.jdbc.UploadSweeper;
 import jakarta.persistence.Entity;
 import jakarta.persistence.EntityManager;
 import jakarta.persistence.Id;
@@ -24,6 +27,7 @@ import java.lang.reflect.InvocationTargetException;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.sql.Savepoint;
+import java.time.Duration;
 import java.util.List;
 import java.util.UUID;
 import java.util.function.Consumer;
@@ -59,7 +63,10 @@ import org.springframework.transaction.interceptor.TransactionInterceptor;
 import org.springframework.transaction.support.TransactionSynchronization;
 import org.springframework.transaction.support.TransactionTemplate;
 
-/** Ends transactions of Hibernate and of plain JDBC on PostgreSQL in every way. Each test begins with the document "old". */
+/**
+ * Ends transactions of Hibernate and of plain JDBC on PostgreSQL in every way, and looks at what the sweeps leave. Each test begins with the
+ * document "old".
+ */
 @Tag("long")
 class FilesFollowRowsIT {
     private static final Database database = new Database();
@@ -73,6 +80,7 @@ class FilesFollowRowsIT {
     private Access access;
     private PlatformTransactionManager manager;
     private Bucket files;
+    private UploadSweeper sweeper;
     private String old;
 
     enum Access {
@@ -178,7 +186,15 @@ class FilesFollowRowsIT {
                 : new JdbcTransactionManager(database);
         files = node.cluster().createBucket("files-" + UUID.randomUUID());
         sql.execute("DELETE FROM document");
+        sweeper = UploadSweeper.of(
+                        node.cluster(),
+                        files.name(),
+                        new DriverManagerDataSource(server.url()),
+                        "SELECT fileKey FROM document")
+                .withAfter(Duration.ofSeconds(1))
+                .start();
         transaction(status -> old = add("old"));
+        await().until(() -> sweeper.sweep().problem().isEmpty());
     }
 
     private void useWithSavepoints(Access chosen) throws IOException {
@@ -193,7 +209,11 @@ class FilesFollowRowsIT {
     void everyRowHasItsFile() {
         database.losesAnswer = false;
         database.closesToo = false;
-        assertThat(rows()).isSubsetOf(keys());
+        try {
+            awaitSweep();
+        } finally {
+            sweeper.close();
+        }
     }
 
     private static List<String> rows() {
@@ -204,7 +224,18 @@ class FilesFollowRowsIT {
         return files.stream("").map(FileInfo::key).toList();
     }
 
+    /** Returns a sweep for which no file was too young. */
+    private SweepReport awaitSweep() {
+        SweepReport report = await().until(
+                        sweeper::sweep, one -> one.files() == rows().size() + one.unclaimed() && one.unused() == 0);
+        assertThat(report.problem()).isEmpty();
+        assertThat(rows()).isSubsetOf(keys());
+        return report;
+    }
+
+    /** @param namesOfFiles has those of the rows, and the unclaimed files */
     private void expect(String namesInRows, String namesOfFiles) {
+        awaitSweep();
         assertThat(names(rows())).as("rows").isEqualTo(namesInRows);
         assertThat(names(keys())).as("files").isEqualTo(namesOfFiles);
     }
@@ -351,10 +382,10 @@ class FilesFollowRowsIT {
     }
 
     @Test
-    void aSavepointThatIsOlderThanAllFilesUndoesThem() throws IOException {
+    void anUndoneSavepointLeavesItsUploadUnclaimed() throws IOException {
         use(Access.JDBC);
         transaction(status -> rolledBack(PROPAGATION_NESTED, this::replace));
-        expect("old", "old");
+        expect("old", "new old");
     }
 
     @Test
@@ -370,7 +401,7 @@ class FilesFollowRowsIT {
             status.rollbackToSavepoint(savepoint);
             add("after");
         });
-        expect("after before", "after before");
+        expect("after before", "after before undone");
     }
 
     /** Rails ran its callbacks at the release of a savepoint (rails/rails#39912). */
@@ -409,19 +440,19 @@ class FilesFollowRowsIT {
 
     @ParameterizedTest
     @EnumSource
-    void aCommitThatADeferredConstraintRefusesKeepsAllFiles(Access chosen) throws IOException {
+    void aCommitThatADeferredConstraintRefusesKeepsTheFileOfTheRow(Access chosen) throws IOException {
         use(chosen);
         assertThatThrownBy(() -> transaction(status -> {
                     replace();
                     add("new");
                 }))
                 .hasStackTraceContaining("document_title_key");
-        expect("old", "new new old");
+        expect("old", "old");
     }
 
     @ParameterizedTest
     @EnumSource
-    void aCommitThatSpringReportsAsARollbackKeepsAllFiles(Access chosen) throws IOException {
+    void aCommitThatSpringReportsAsARollbackKeepsTheFileOfTheRow(Access chosen) throws IOException {
         use(chosen);
         int[] reported = {-1};
         loseAnswerOf(status -> {
@@ -434,16 +465,16 @@ class FilesFollowRowsIT {
             });
         });
         assertThat(reported).containsExactly(TransactionSynchronization.STATUS_ROLLED_BACK);
-        expect("new", "new old");
+        expect("new", "new");
     }
 
     @ParameterizedTest
     @EnumSource
-    void aConnectionThatBreaksInTheCommitKeepsAllFiles(Access chosen) throws IOException {
+    void aConnectionThatBreaksInTheCommitKeepsTheFileOfTheRow(Access chosen) throws IOException {
         use(chosen);
         database.closesToo = true;
         loseAnswerOf(status -> replace());
-        expect("new", "new old");
+        expect("new", "new");
     }
 
     @ParameterizedTest
@@ -456,7 +487,7 @@ class FilesFollowRowsIT {
                 replace();
             }
         }));
-        expect("new", "new old");
+        expect("new", "new");
     }
 
     private void loseAnswerOf(Consumer<TransactionStatus> work) {
@@ -483,8 +514,7 @@ class FilesFollowRowsIT {
         use(Access.JPA);
         TransactionTemplate readOnly = new TransactionTemplate(manager);
         readOnly.setReadOnly(true);
-        assertThatThrownBy(() -> readOnly.executeWithoutResult(status -> remove(old)))
-                .hasMessageContaining("Remove readOnly");
+        readOnly.executeWithoutResult(status -> remove(old));
         expect("old", "old");
     }
 
@@ -492,8 +522,10 @@ class FilesFollowRowsIT {
     void anEntityCallbackCanDeleteAlthoughAnotherCallbackThrowsAfterTheCommit() throws IOException {
         use(Access.JPA);
         assertThatThrownBy(() -> transaction(status -> {
-                    Document document = entities.find(Document.class, old);
-                    document.whenRemoved = () -> kepler.deleteAfterCommit(files, old);
+                    String brief = add("brief");
+                    entities.flush();
+                    Document document = entities.find(Document.class, brief);
+                    document.whenRemoved = () -> kepler.deleteAfterCommit(files, brief);
                     entities.remove(document);
                     registerSynchronization(new TransactionSynchronization() {
                         @Override
@@ -503,7 +535,7 @@ class FilesFollowRowsIT {
                     });
                 }))
                 .hasMessage("no mail was sent");
-        expect("", "");
+        expect("old", "old");
     }
 
     @Test

@@ -1,10 +1,14 @@
 package io.keplerfs.spring;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import io.keplerfs.Bucket;
 import io.keplerfs.KeplerCluster;
+import io.keplerfs.jdbc.UploadSweeper;
 import java.io.InputStream;
+import java.time.Duration;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -62,12 +66,17 @@ class MissingModulesTest {
                         String key = kepler.storeStream(files, "", "a", null, InputStream.nullInputStream())
                                 .key();
                         assertThat(files.exists(key)).isTrue();
-                        if (ClassUtils.isPresent("org.springframework.transaction.TransactionStatus", null)) {
-                            InTransaction.delete(kepler, files, key);
-                        } else {
-                            kepler.deleteAfterCommit(files, key);
+                        try (UploadSweeper sweeper = UploadSweeper.of(
+                                        context.getBean(KeplerCluster.class), "files", () -> Stream.of("other"))
+                                .withAfter(Duration.ofSeconds(1))) {
+                            sweeper.start();
+                            if (ClassUtils.isPresent("org.springframework.transaction.TransactionStatus", null)) {
+                                InTransaction.delete(kepler, files, key);
+                            } else {
+                                kepler.deleteAfterCommit(files, key);
+                            }
+                            await().until(() -> !files.exists(key));
                         }
-                        assertThat(files.exists(key)).isFalse();
                     });
         }
     }

@@ -2,6 +2,7 @@ package io.keplerfs.spring;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.params.provider.Arguments.arguments;
 
 import ch.qos.logback.classic.Logger;
@@ -9,23 +10,23 @@ import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.read.ListAppender;
 import com.google.common.reflect.Reflection;
 import io.keplerfs.Bucket;
-import io.keplerfs.BucketSettings;
-import io.keplerfs.BucketSettings.Versioning;
 import io.keplerfs.FileInfo;
 import io.keplerfs.IndeterminateException;
 import io.keplerfs.KeplerCluster;
-import io.keplerfs.KeplerException;
 import io.keplerfs.PutOptions;
+import io.keplerfs.jdbc.UploadSweeper;
 import io.keplerfs.junit.KeplerTestCluster;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
 import java.net.URI;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.UUID;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
@@ -178,7 +179,9 @@ class StoredUploadsTest {
     void anUploadIsOnePutWithoutACondition() {
         List<PutOptions> puts = new ArrayList<>();
         Bucket watched = Reflection.newProxy(Bucket.class, (proxy, method, values) -> {
-            puts.add((PutOptions) values[2]);
+            if (!method.getName().equals("name")) {
+                puts.add((PutOptions) values[2]);
+            }
             return method.invoke(files, values);
         });
         kepler.store(watched, "", PHOTO);
@@ -187,54 +190,49 @@ class StoredUploadsTest {
     }
 
     @Test
-    void withoutATransactionBothCallsActAtOnce() {
-        String first = kepler.store(files, "twice/", PHOTO).key();
-        String second = kepler.store(files, "twice/", PHOTO).key();
-        kepler.deleteAfterCommit(files, first);
-        kepler.deleteAfterCommit(files, first);
-        assertThat(files.list("twice/")).extracting(FileInfo::key).containsExactly(second);
-    }
-
-    /** django-cleanup deleted a file that was written again before the commit (un1t/django-cleanup#116). */
-    @ParameterizedTest
-    @CsvSource({"OFF, false", "OFF, true", "ON, false", "ON, true", "SUSPENDED, false", "SUSPENDED, true"})
-    void onlyTheVersionOfTheCallIsDeleted(Versioning versioning, boolean isRemote) throws IOException {
-        String name = "b-" + UUID.randomUUID();
-        nodes.cluster().createBucket(name, BucketSettings.DEFAULTS.withVersioning(versioning));
-        Bucket bucket = (isRemote ? remote : nodes.cluster()).bucket(name);
-
+    void outsideEverySweptPathARollbackLeavesItsFileAndNothingDeletes() {
         String key = transaction.execute(status -> {
             status.setRollbackOnly();
-            kepler.store(bucket, "", PHOTO);
-            return bucket.putAsync(kepler.store(bucket, "", PHOTO).key(), new byte[1])
-                    .join()
-                    .key();
+            return kepler.store(files, "unswept/", PHOTO).key();
         });
-        assertThat(bucket.versions().list("")).hasSize(1);
-        assertThat(bucket.get(key)).hasSize(1);
 
-        transaction.executeWithoutResult(status -> {
-            kepler.deleteAfterCommit(bucket, "missing");
-            kepler.deleteAfterCommit(bucket, key);
-            bucket.putAsync(key, new byte[2]).join();
-        });
-        assertThat(bucket.get(key)).hasSize(2);
+        assertThatThrownBy(() -> kepler.deleteAfterCommit(files, key))
+                .isInstanceOf(IllegalStateException.class)
+                .hasMessageContainingAll(key, "kepler.uploads", "Bucket.delete");
+        assertThatThrownBy(() -> transaction.executeWithoutResult(status -> kepler.deleteAfterCommit(files, key)))
+                .isInstanceOf(IllegalStateException.class);
+        assertThat(files.list("unswept/")).hasSize(1);
+    }
 
-        transaction.executeWithoutResult(status -> kepler.deleteAfterCommit(bucket, key));
-        assertThat(bucket.list("")).isEmpty();
-        if (versioning == Versioning.ON) {
-            assertThat(bucket.versions().list(""))
-                    .as("two versions and a marker")
-                    .hasSize(3);
-        }
+    /** Returns a sweeper that has ended its first sweep, and whose rows name no file that exists. */
+    private static UploadSweeper sweeping(KeplerCluster cluster, String folder) {
+        UploadSweeper sweeper = UploadSweeper.of(cluster, "files/" + folder, () -> Stream.of(folder + "other"))
+                .start();
+        await().until(() -> sweeper.lastSweep().isPresent());
+        return sweeper;
+    }
+
+    private static void awaitUnused(String folder, int count) {
+        UploadSweeper eager = UploadSweeper.of(nodes.cluster(), "files/" + folder, Stream::empty)
+                .withAfter(Duration.ofSeconds(1));
+        await().until(() -> eager.dryRun().unused() == count);
     }
 
     @Test
-    void aRollbackRemovesAFileWhosePutWasNotConfirmed() {
-        nodes.loseNextAnswer();
-        assertThatThrownBy(() -> transaction.execute(status -> kepler.store(files, "lost/", PHOTO)))
-                .hasCauseInstanceOf(IndeterminateException.class);
-        assertThat(files.list("lost/")).isEmpty();
+    @Tag("long")
+    void aRollbackGivesUpAFileWhosePutWasNotConfirmed() {
+        UploadSweeper sweeper = sweeping(nodes.cluster(), "lost/");
+        Bucket unconfirmed = Reflection.newProxy(Bucket.class, (proxy, method, values) -> {
+            if (method.invoke(files, values) instanceof FileInfo stored) {
+                throw new IndeterminateException("the answer is lost", stored.version());
+            }
+            return files.name();
+        });
+        try (sweeper) {
+            assertThatThrownBy(() -> transaction.execute(status -> kepler.store(unconfirmed, "lost/", PHOTO)))
+                    .hasCauseInstanceOf(IndeterminateException.class);
+        }
+        awaitUnused("lost/", 1);
     }
 
     @Test
@@ -247,7 +245,9 @@ class StoredUploadsTest {
     }
 
     @Test
-    void callbacksAfterTheCommitCanDelete() {
+    @Tag("long")
+    void callbacksAfterTheCommitCanGiveFilesUp() {
+        UploadSweeper sweeper = sweeping(remote, "late/");
         String first = kepler.store(files, "late/", PHOTO).key();
         String second = kepler.store(files, "late/", PHOTO).key();
         transaction.executeWithoutResult(
@@ -262,31 +262,33 @@ class StoredUploadsTest {
                         kepler.deleteAfterCommit(files, second);
                     }
                 }));
-        assertThat(files.list("late/")).isEmpty();
+        sweeper.close();
+        awaitUnused("late/", 2);
     }
 
     @Test
-    void aDeleteThatFailsAfterTheCommitIsLoggedAndHindersNoOther() {
+    @Tag("long")
+    void aLedgerThatCannotBeWrittenAfterTheCommitIsLoggedAndHindersNoOther() {
         String first = kepler.store(files, "stuck/", PHOTO).key();
-        String second = kepler.store(files, "stuck/", PHOTO).key();
+        String second = kepler.store(files, "free/", PHOTO).key();
         KeplerCluster client = connect();
-        Bucket unreachable = client.bucket("files");
-        Logger log = (Logger) LoggerFactory.getLogger(TransactionFiles.class);
+        Logger log = (Logger) LoggerFactory.getLogger(KeplerTemplate.class);
         ListAppender<ILoggingEvent> lines = new ListAppender<>();
         lines.start();
         log.addAppender(lines);
-        try {
+        UploadSweeper unreachable = sweeping(client, "stuck/");
+        UploadSweeper reachable = sweeping(nodes.cluster(), "free/");
+        try (unreachable;
+                reachable) {
             transaction.executeWithoutResult(status -> {
-                kepler.deleteAfterCommit(unreachable, first);
+                kepler.deleteAfterCommit(files, first);
                 kepler.deleteAfterCommit(files, second);
                 client.close();
             });
         } finally {
             log.detachAppender(lines);
         }
-        assertThat(files.list("stuck/")).extracting(FileInfo::key).containsExactly(first);
-        assertThat(lines.list).singleElement().asString().contains(first, "may be unused");
-        assertThatThrownBy(() -> kepler.deleteAfterCommit(unreachable, first))
-                .hasCauseInstanceOf(KeplerException.class);
+        assertThat(lines.list).singleElement().asString().contains(first, "may stay as unclaimed");
+        awaitUnused("free/", 1);
     }
 }

@@ -77,6 +77,7 @@ class SweptRowsIT {
     private KeplerTemplate kepler;
     private Bucket files;
     private Bucket trash;
+    private UploadSweeper ofApplication;
 
     enum Product {
         POSTGRES,
@@ -111,7 +112,7 @@ class SweptRowsIT {
         prepare(Product.MARIADB, DatabaseServer.mariaDb());
         UploadSweeper sweeper =
                 UploadSweeper.of(node.cluster(), "aged/docs/", USED::stream).withAfter(Duration.ofSeconds(1));
-        await().until(() -> sweeper.dryRun().unused() == 1);
+        await().until(() -> sweeper.dryRun().unclaimed() == 1);
     }
 
     private static void prepare(Product product, DatabaseServer server) {
@@ -167,6 +168,7 @@ class SweptRowsIT {
             kepler = context.getBean(KeplerTemplate.class);
             files = context.getBean(KeplerCluster.class).createBucket("files");
             trash = kepler.bucket("kepler-trash.files");
+            ofApplication = context.getBean(UploadSweeper.class);
             addPet(0, 0, "rex");
             scene.execute();
         });
@@ -240,6 +242,7 @@ class SweptRowsIT {
             changePet(0, slow -> {
                 changePet(0, fast -> replacePhoto(fast, "lost"));
                 awaitTrashed("rex");
+                await().until(() -> ofApplication.sweep().problem().isEmpty());
                 slow.passport = store("passport");
             });
             awaitFiles("rex", "passport");
@@ -254,6 +257,7 @@ class SweptRowsIT {
             addPet(1, 1, "cascade");
             addPet(2, 2, "bulk");
             addPet(3, 2, "Kätzchen 猫");
+            ofApplication.sweep();
             sql.update("DELETE FROM household WHERE id = 1");
             transaction(() ->
                     entities.createQuery("DELETE FROM pet p WHERE p.id = 2").executeUpdate());
@@ -268,11 +272,13 @@ class SweptRowsIT {
     void filesFollowARestoreOfTheDatabase(Product product) {
         inApplication(product, () -> {
             addPet(1, 1, "removed");
+            ofApplication.sweep();
             sql.execute("CREATE TABLE backup AS SELECT * FROM pet");
             changePet(0, pet -> replacePhoto(pet, "newer"));
             changePet(1, entities::remove);
             addPet(2, 1, "added");
             awaitFiles("newer", "added");
+            ofApplication.sweep();
 
             sql.execute("DELETE FROM pet");
             sql.execute("INSERT INTO pet SELECT * FROM backup");
@@ -305,12 +311,12 @@ class SweptRowsIT {
     private static void assertSeesAllRows(UploadSweeper sweeper) throws Exception {
         SweepReport report = sweeper.dryRun();
         assertThat(report.problem()).isEmpty();
-        assertThat(report.unusedKeys()).containsExactly(UNUSED);
+        assertThat(report.unclaimedKeys()).containsExactly(UNUSED);
         assertThat(report.missingKeys()).isEmpty();
     }
 
     private static void assertRemovesNothing(UploadSweeper sweeper, String cause) throws Exception {
-        SweepReport report = sweeper.sweep();
+        SweepReport report = sweeper.confirm();
         assertThat(report.problem().orElse("no problem")).contains("could not be read", cause);
         assertThat(aged.stream("")).hasSize(USED.size() + 1);
     }

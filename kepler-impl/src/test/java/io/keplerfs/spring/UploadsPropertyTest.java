@@ -88,16 +88,13 @@ class UploadsPropertyTest {
                     context.getBean(KeplerTemplate.class),
                     new KeplerTemplate(context.getBean(KeplerNode.class).cluster()))) {
                 String swept = store(kepler, "documents/");
-                String other = store(kepler, "other/");
 
-                transaction.executeWithoutResult(status -> {
-                    kepler.deleteAfterCommit(files, swept);
-                    kepler.deleteAfterCommit(files, other);
-                });
+                transaction.executeWithoutResult(status -> kepler.deleteAfterCommit(files, swept));
                 kepler.deleteAfterCommit(files, swept);
 
                 assertThat(files.exists(swept)).isTrue();
-                assertThat(files.exists(other)).isFalse();
+                assertThatThrownBy(() -> kepler.deleteAfterCommit(files, "other/a"))
+                        .hasMessageContaining("kepler.uploads");
                 assertThat(files.delete(swept)).isTrue();
             }
         });
@@ -105,10 +102,10 @@ class UploadsPropertyTest {
 
     @Test
     @Tag("long")
-    void aRollbackErasesItsFileUnlessAnInnerTransactionMayHaveCommittedTheKey() {
+    void afterARollbackTheQueryDecidesAboutItsFiles() {
         TransactionTemplate inner = new TransactionTemplate(transaction.getTransactionManager());
         inner.setPropagationBehavior(TransactionDefinition.PROPAGATION_REQUIRES_NEW);
-        application().run(context -> {
+        application().withPropertyValues(DOCUMENTS + "after=1s").run(context -> {
             KeplerTemplate kepler = context.getBean(KeplerTemplate.class);
             List<String> committed = new ArrayList<>();
 
@@ -119,8 +116,9 @@ class UploadsPropertyTest {
                 status.setRollbackOnly();
             });
 
-            assertThat(kepler.bucket("files").stream("").map(file -> file.key()))
-                    .isEqualTo(committed);
+            await().untilAsserted(
+                            () -> assertThat(kepler.bucket("files").stream("").map(file -> file.key()))
+                                    .isEqualTo(committed));
         });
     }
 
@@ -144,9 +142,8 @@ class UploadsPropertyTest {
             sql.update("INSERT INTO document VALUES (?)", key);
             RequestEntity<Void> request = RequestEntity.get(URI.create("/")).build();
 
-            assertThatThrownBy(() -> kepler.respond(files, key, request)).isInstanceOf(NotFoundException.class);
-
-            await().until(() -> files.exists(key));
+            assertThatThrownBy(() -> kepler.respond(files, "documents/never", request))
+                    .isInstanceOf(NotFoundException.class);
             assertThat(kepler.respond(files, key, request).getHeaders().getContentType())
                     .hasToString("text/plain");
         });
@@ -185,14 +182,15 @@ class UploadsPropertyTest {
                             .gauge()
                             .value())
                     .isEqualTo(1);
+            assertThat(meters.get("kepler.sweep.unclaimed").gauge().value()).isEqualTo(1);
             assertThat(endpoint.show("uploads").getBody())
                     .asString()
-                    .contains("unused=1")
+                    .contains("unclaimed=1")
                     .doesNotContain(key);
             assertThat(endpoint.change("uploads", "dry-run", null, null, null, null, null)
                             .getBody())
                     .asString()
-                    .contains("unusedKeys=[" + key);
+                    .contains("unclaimedKeys=[" + key);
             assertThat(endpoint.sweep("uploads", "photos", "confirm").getStatus())
                     .isEqualTo(404);
             assertThat(endpoint.sweep("uploads", "documents", "erase").getStatus())
@@ -222,6 +220,7 @@ class UploadsPropertyTest {
                 "documents.keys=SELECT file_key FORM document|rejects the query",
                 "documents.keys=SELECT file_key FROM document; SELECT 'documents/logo'|UNION ALL",
                 "documents.keys=SELECT file_key FROM document for  update|locks rows",
+                "documents.keys=SELECT file_key FROM document LIMIT 1000|limits its rows with LIMIT",
                 "documents.keys[0]=SELECT 1|UNION ALL",
                 "documents.after=0s|documents.after is invalid",
                 "documents.keep=1M|documents.keep is invalid",
@@ -249,6 +248,56 @@ class UploadsPropertyTest {
     void quotesAndCommentsDoNotCountAsStatementsOrLocks(String query) {
         assertThatCode(() -> UploadSweeper.of(NO_CLUSTER, "files", database, query))
                 .doesNotThrowAnyException();
+    }
+
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "SELECT file_key FROM document limit 5",
+                "SELECT file_key FROM (SELECT * FROM document FETCH  FIRST 5 ROWS ONLY)",
+                "SELECT file_key FROM document OFFSET 0 ROWS FETCH NEXT 5 ROWS ONLY",
+                "SELECT file_key FROM document OFFSET 5",
+                "SELECT TOP 5 file_key FROM document",
+                "SELECT TOP(5) file_key FROM document",
+                "SELECT file_key FROM document WHERE ROWNUM < 5"
+            })
+    void aQueryThatLimitsItsRowsIsRefusedUnlessItsKeysAreTrusted(String query) throws Exception {
+        try (KeplerNode node = Applications.node("a", InMemoryNetwork.create());
+                UploadSweeper sweeper = UploadSweeper.of(node.cluster(), "files", database, query);
+                UploadSweeper trusted = sweeper.withTrustKeys(true)) {
+            node.cluster().createBucket("files");
+
+            assertThatThrownBy(sweeper::start).hasMessageContainingAll("limits its rows", "trust-keys");
+            assertThatThrownBy(sweeper::sweep).hasMessageContaining("limits its rows");
+            assertThat(trusted.start().sweep().problem()).isEmpty();
+        }
+    }
+
+    @Test
+    void namesQuotesAndCommentsDoNotCountAsLimits() throws Exception {
+        String query = "SELECT top, d.limit, credit_limit, \"limit\" FROM later d WHERE a <> 'top 5' /* LIMIT 5 */";
+        try (KeplerNode node = Applications.node("a", InMemoryNetwork.create());
+                UploadSweeper sweeper = UploadSweeper.of(node.cluster(), "files", database, query)) {
+            node.cluster().createBucket("files");
+
+            assertThat(sweeper.sweep().problem()).get().asString().contains("could not be read");
+        }
+    }
+
+    @Test
+    @Tag("long")
+    void anotherRevisionOfAFunctionBeginsAnEmptyLedger() throws Exception {
+        try (KeplerNode node = Applications.node("a", InMemoryNetwork.create())) {
+            node.cluster().createBucket("files").put("invoice", new byte[1]);
+            UploadSweeper.of(node.cluster(), "files", () -> Stream.of("invoice"))
+                    .withRevision("2")
+                    .sweep();
+            UploadSweeper former =
+                    UploadSweeper.of(node.cluster(), "files", Stream::empty).withAfter(Duration.ofSeconds(1));
+
+            await().until(() -> former.withRevision("2").dryRun().unused() == 1);
+            assertThat(former.withRevision("1").dryRun().unclaimedKeys()).containsExactly("invoice");
+        }
     }
 
     private static Map<String, UploadSettings> entries(String variables, String... properties) {
@@ -334,9 +383,8 @@ class UploadsPropertyTest {
                             KeplerTemplate kepler = context.getBean(KeplerTemplate.class);
                             String key = store(kepler, "documents/");
 
-                            kepler.deleteAfterCommit(kepler.bucket("files"), key);
-
-                            assertThat(kepler.bucket("files").exists(key)).isFalse();
+                            assertThatThrownBy(() -> kepler.deleteAfterCommit(kepler.bucket("files"), key))
+                                    .hasMessageContaining("kepler.uploads");
                             assertThat(context).doesNotHaveBean(UploadSweeper.class);
                             assertThat(health(context).getDetails()).doesNotContainKey("uploads");
                             assertThat(context.getBean(KeplerCluster.class).buckets())
@@ -347,7 +395,7 @@ class UploadsPropertyTest {
     }
 
     @Test
-    void aSweeperOfPlainJavaProtectsItsPathUntilItIsClosed() throws Exception {
+    void aSweeperOfPlainJavaCoversItsPathUntilItIsClosed() throws Exception {
         try (KeplerNode node = Applications.node("a", InMemoryNetwork.create())) {
             Bucket files = node.cluster().createBucket("files");
             KeplerTemplate kepler = new KeplerTemplate(node.cluster());
@@ -362,8 +410,8 @@ class UploadsPropertyTest {
                 assertThatThrownBy(sweeper::start).hasMessageContaining("started already");
             }
 
-            kepler.deleteAfterCommit(files, key);
-            assertThat(files.exists(key)).isFalse();
+            assertThatThrownBy(() -> kepler.deleteAfterCommit(files, key)).hasMessageContaining("kepler.uploads");
+            assertThat(files.exists(key)).isTrue();
         }
     }
 }

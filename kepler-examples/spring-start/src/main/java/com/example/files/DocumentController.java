@@ -36,7 +36,7 @@ class DocumentController {
     @PostMapping("/documents")
     @Transactional
     String upload(@RequestParam MultipartFile file) {
-        String key = kepler.store(files, "documents/", file).key(); // a rollback removes the file
+        String key = kepler.store(files, "documents/", file).key(); // after a rollback, a sweep removes the file
         String id = UUID.randomUUID().toString();
         database.sql("INSERT INTO document VALUES (?, ?, ?)")
                 .params(id, key, file.getOriginalFilename())

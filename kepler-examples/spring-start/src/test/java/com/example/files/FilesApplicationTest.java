@@ -110,15 +110,18 @@ class FilesApplicationTest {
 
         assertThat(caller.call("DELETE", path, "").status()).isEqualTo(200);
         assertThat(caller.get(path).status()).isEqualTo(404);
-        await().until(() -> sweeper.confirm().trashFiles() == 1);
+        await().until(() -> sweeper.confirm().trashed() == 1);
         assertThat(sweeper.sweep().files()).isZero();
     }
 
     @Test
-    void aRowThatTheDatabaseRefusesLeavesNoFile(@Autowired KeplerTemplate kepler) throws Exception {
+    void theFileOfARowThatTheDatabaseRefusesGoesToTheTrash(
+            @Autowired KeplerTemplate kepler, @Autowired UploadSweeper sweeper) throws Exception {
         assertThat(upload("x".repeat(256), "the name is too long for its column")
                         .status())
                 .isEqualTo(500);
+        await().until(() -> sweeper.dryRun().unused() == 1);
+        assertThat(sweeper.confirm().trashed()).isEqualTo(1);
         assertThat(kepler.bucket("files").list("documents/")).isEmpty();
     }
 

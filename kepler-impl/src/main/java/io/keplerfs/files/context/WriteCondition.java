@@ -3,7 +3,6 @@ package io.keplerfs.files.context;
 import com.google.common.hash.Hashing;
 import io.keplerfs.DeleteOptions;
 import io.keplerfs.FileInfo;
-import io.keplerfs.Hold;
 import io.keplerfs.KeplerException;
 import io.keplerfs.NotFoundException;
 import io.keplerfs.Notes;
@@ -48,14 +47,6 @@ public record WriteCondition(
      */
     public static Trait stateOf(Manifest manifest) {
         return new Trait.State(digest(new WireWriter().version(manifest.upload()), manifest.notes()));
-    }
-
-    /** What a version has for as long as it keeps these notes, with their hold. */
-    public static Trait sameNotes(Notes notes) {
-        Hold hold = notes.hold();
-        WireWriter start =
-                new WireWriter().bool(hold.legal()).int64(hold.until().getEpochSecond());
-        return new Trait.SameNotes(digest(start, notes));
     }
 
     private static String digest(WireWriter start, Notes notes) {
@@ -202,7 +193,8 @@ public record WriteCondition(
         if (file.hasTag(trait.tag())) {
             return true;
         } else if (trait instanceof Trait.SameNotes) {
-            return trait.equals(sameNotes(file.notes()));
+            return trait.equals(Trait.SameNotes.of(file.notes()))
+                    || trait.equals(Trait.SameNotes.apartFromS3(file.notes()));
         } else if (trait instanceof Trait.Claim claim) {
             return claim.etag().equals(file.etag())
                     && claim.isClaimed()

@@ -23,7 +23,7 @@ import io.keplerfs.base.expiry.Lifecycle;
 import io.keplerfs.base.expiry.LifecycleRule;
 import io.keplerfs.base.expiry.LifecycleTime;
 import io.keplerfs.base.expiry.TimedVersions;
-import io.keplerfs.files.context.WriteCondition;
+import io.keplerfs.inner.Trait;
 import io.keplerfs.values.VersionId;
 import java.util.ArrayList;
 import java.util.List;
@@ -184,8 +184,7 @@ final class LifecycleWalk {
         return deletion.withOptions(
                 version.marker()
                         ? ifNoNewer
-                        : ifNoNewer.withIfTag(
-                                WriteCondition.sameNotes(file.notes()).tag()));
+                        : ifNoNewer.withIfTag(Trait.SameNotes.of(file.notes()).tag()));
     }
 
     /** Empty if a client has removed newer versions to bring an older one back. */

@@ -7,9 +7,12 @@ import io.keplerfs.Consistency;
 import io.keplerfs.DeleteOptions;
 import io.keplerfs.Durability;
 import io.keplerfs.FileInfo;
+import io.keplerfs.IndeterminateException;
 import io.keplerfs.InvalidRequestException;
+import io.keplerfs.NotFoundException;
 import io.keplerfs.Receipt;
 import io.keplerfs.UnavailableException;
+import io.keplerfs.Waiting;
 import io.keplerfs.base.async.Futures;
 import io.keplerfs.base.async.Loop;
 import io.keplerfs.base.async.Patience;
@@ -42,6 +45,7 @@ import io.keplerfs.files.format.WriteTime;
 import io.keplerfs.files.lookup.BucketCatalog;
 import io.keplerfs.files.lookup.CurrentVersionReader;
 import io.keplerfs.files.usage.QuotaGuard;
+import io.keplerfs.inner.UploadPath;
 import io.keplerfs.spi.QueueRow;
 import io.keplerfs.spi.RegisterKey;
 import io.keplerfs.values.NodeId;
@@ -209,7 +213,42 @@ public record FileCommitter(
         }
         DeleteOptions options = mustReachOwners(asked.durability()) ? asked.withDurability(Durability.QUORUM) : asked;
         return findBucket(bucket, asked.durability(), call.left())
-                .thenCompose(record -> delete(record.registerOf(bucket, key), options, version, call, call.left()));
+                .thenCompose(record -> delete(record.registerOf(bucket, key), options, version, call, call.left()))
+                .thenCompose(existed ->
+                        deleteFromTrash(bucket, key, options, version, call).thenApply(gone -> existed));
+    }
+
+    /**
+     * Whoever deletes a key also means its copy in the trash of uploads. A delete that names a version does not, because the sweeps of
+     * every release end a move with one. Only the cache is asked, so other buckets pay nothing. It has the trash on each node that has seen
+     * its creation or has served a sweeper.
+     */
+    private CompletableFuture<Boolean> deleteFromTrash(
+            String bucket, String key, DeleteOptions options, VersionId version, CallContext call) {
+        UploadPath swept = new UploadPath(bucket, "");
+        Optional<BucketRecord> trash = buckets.whole(swept.trash())
+                .filter(record -> bucket.equals(record.settings().notes().get(UploadPath.TRASH_MARK)));
+        if (trash.isEmpty()
+                || !swept.covers(key)
+                || options.ifMatch().isPresent()
+                || options.ifTag().isPresent()) {
+            return completedFuture(false);
+        }
+        DeleteOptions plain = DeleteOptions.defaults()
+                .withDurability(trash.get().keepsVersions() ? Durability.QUORUM : options.durability());
+        return delete(
+                        trash.get().registerOf(swept.trash(), key),
+                        options.isRetry() ? plain.retryOf(version) : plain.withVersion(version),
+                        version,
+                        call,
+                        call.left())
+                .exceptionallyCompose(thrown -> Waiting.unwrap(thrown) instanceof NotFoundException
+                        ? completedFuture(false)
+                        : failedFuture(new IndeterminateException(
+                                bucket + "/" + key + " is deleted, but " + swept.trash()
+                                        + " may still have a copy. Repeat the delete",
+                                version,
+                                Waiting.unwrap(thrown))));
     }
 
     CompletableFuture<Boolean> delete(

@@ -42,9 +42,11 @@ public record SweepAnswers(Map<String, UploadSweeper> sweepers) {
             SweepReport report = run(entry.getValue(), action);
             Map<String, Object> fields = counts(entry.getValue(), report);
             fields.put("unusedKeys", report.unusedKeys());
+            fields.put("unclaimedKeys", report.unclaimedKeys());
             fields.put("restoredKeys", report.restoredKeys());
             fields.put("deletedKeys", report.deletedKeys());
             fields.put("missingKeys", report.missingKeys());
+            fields.put("askedForKeys", report.askedForKeys());
             answer.put(entry.getKey(), fields);
         }
         return answer;
@@ -74,10 +76,12 @@ public record SweepAnswers(Map<String, UploadSweeper> sweepers) {
         report.problem().ifPresent(problem -> fields.put("problem", problem));
         fields.put("files", report.files());
         fields.put("unused", report.unused());
+        fields.put("unclaimed", report.unclaimed());
         fields.put("trashed", report.trashed());
         fields.put("restored", report.restored());
         fields.put("deleted", report.deleted());
         fields.put("missing", report.missing());
+        fields.put("askedFor", report.askedFor());
         fields.put("trashFiles", report.trashFiles());
         fields.put("trashBytes", report.trashBytes());
         return fields;

@@ -27,11 +27,13 @@ public record SweepMeters(ObjectProvider<UploadSweeper> sweepers) implements Met
                     "1 if the last sweep has left work undone",
                     last -> last.problem().isPresent() ? 1 : 0),
             new Figure("files", "Files below the path", SweepReport::files),
-            new Figure("unused", "Old files that no row names", SweepReport::unused),
+            new Figure("unused", "Old files that have gone out of use", SweepReport::unused),
+            new Figure("unclaimed", "Old files whose keys the query has never returned", SweepReport::unclaimed),
             new Figure("trashed", "Files that the last sweep has moved to the trash", SweepReport::trashed),
             new Figure("restored", "Files that have come back since the last sweep began", SweepReport::restored),
             new Figure("deleted", "Files that the last sweep has deleted for good", SweepReport::deleted),
             new Figure("missing", "Keys of rows without a file", SweepReport::missing),
+            new Figure("asked.for", "Files in the trash that downloads still ask for", SweepReport::askedFor),
             new Figure("trash.files", "Files in the trash", SweepReport::trashFiles),
             new Figure("trash.bytes", "Size of the files in the trash", SweepReport::trashBytes));
 

@@ -22,6 +22,12 @@ class PlantedSweepBugsTest {
     @ParameterizedTest
     @CsvSource({
         "commit-deletes-a-swept-file, is gone for good",
+        "rollback-deletes-its-file, is gone for good",
+        "rollback-is-not-in-the-ledger, files of the ledger stay",
+        "undone-delete-is-in-the-ledger, although the ledger of",
+        "ledger-outlives-its-query, although the ledger of",
+        "sweep-moves-unclaimed-files, although the ledger of",
+        "sweep-forgets-its-ledger, files of the ledger stay",
         "returned-row-gets-no-file, has not come back|unused files stay",
         "sweep-trusts-a-cut-off-query, must not be touched|is gone for good",
         "sweep-trusts-a-query-that-hides-most, must not be touched",

@@ -24,10 +24,24 @@ final class ShopDatabase {
         HIDES_ONE_ROW
     }
 
+    /** Each release of the application has its own text of the query. */
+    enum Release {
+        /** It lacks the table of invoices. */
+        FIRST,
+        COMPLETE,
+        /** A comment swallows the end of its query, which has the invoices and a small part of the archive. */
+        FOLDED
+    }
+
+    private static final int FOLDED_AWAY = 3;
+
     final Map<Integer, List<String>> rows = new TreeMap<>();
 
     /** The keys of a table that never changes. */
     final List<String> archive = new ArrayList<>();
+
+    /** The keys of a second table, whose rows never return. */
+    final Set<String> invoices = new TreeSet<>();
 
     final List<Map<Integer, List<String>>> backups = new ArrayList<>();
     Query query = Query.RIGHT;
@@ -36,13 +50,20 @@ final class ShopDatabase {
     Set<String> keys() {
         Set<String> keys = new TreeSet<>(archive);
         rows.values().forEach(keys::addAll);
+        keys.addAll(invoices);
         return keys;
     }
 
     /** @param delay passes between the snapshot of the query and its first row */
-    void select(Consumer<String> result, Runnable delay) throws SQLException {
+    void select(Release release, Consumer<String> result, Runnable delay) throws SQLException {
         Query asked = query;
         List<String> keys = new ArrayList<>(keys());
+        if (release != Release.COMPLETE) {
+            keys.removeAll(invoices);
+        }
+        if (release == Release.FOLDED) {
+            keys.removeAll(archive.subList(archive.size() - FOLDED_AWAY, archive.size()));
+        }
         switch (asked) {
             case FAILS, EMPTY -> keys.clear();
             case CUT_OFF -> keys.subList(keys.size() * 3 / 4, keys.size()).clear();

@@ -8,11 +8,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.keplerfs.Bucket;
 import io.keplerfs.BucketInfo;
 import io.keplerfs.BucketSettings;
+import io.keplerfs.DeleteOptions;
+import io.keplerfs.Durability;
 import io.keplerfs.FileInfo;
 import io.keplerfs.Hold;
 import io.keplerfs.KeplerCluster;
 import io.keplerfs.Notes;
 import io.keplerfs.PutOptions;
+import io.keplerfs.inner.UploadPath;
 import io.keplerfs.jdbc.SweepReport;
 import io.keplerfs.jdbc.VirtualSweeper;
 import io.keplerfs.sim.whole.SimThreads;
@@ -28,6 +31,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -56,6 +60,7 @@ class SweepStoriesTest {
     private Duration skew = Duration.ZERO;
     private Runnable afterQuery = () -> {};
     private boolean isDatabaseDown;
+    private String query = "SELECT file_key FROM document";
     private int queries;
 
     @BeforeEach
@@ -88,6 +93,7 @@ class SweepStoriesTest {
         return new VirtualSweeper(
                 cluster,
                 path,
+                query,
                 keys -> {
                     queries++;
                     List.copyOf(rows).forEach(keys);
@@ -123,6 +129,17 @@ class SweepStoriesTest {
         }
     }
 
+    /** Stores files whose transaction rolls back. */
+    private void abandon(String... names) {
+        store(names);
+        call(() -> {
+            newSweeper(PATH)
+                    .addToLedger(
+                            Stream.of(names).map(name -> "documents/" + name).toList());
+            return true;
+        });
+    }
+
     private void name(String... names) {
         rows.clear();
         List.of(names).forEach(name -> rows.add("documents/" + name));
@@ -136,18 +153,19 @@ class SweepStoriesTest {
 
     /** Leaves "used" with its row, and "unused" old enough to go. */
     private void oneFileLosesItsRow() {
-        store("used", "unused");
+        store("used");
+        abandon("unused");
         name("used");
         world.pass(AFTER.plusSeconds(1));
     }
 
     @Test
     void aDryRunListsWhatTheSweepThenDoes() {
-        store("used", "expires", "returns");
+        abandon("used", "expires", "returns");
         name("used");
         world.pass(AFTER.plusSeconds(1));
         call(sweeper::sweep);
-        store("unused");
+        abandon("unused");
         world.pass(KEEP.plusSeconds(1));
         store("young");
         name("used", "returns", "lost", "lost");
@@ -172,16 +190,18 @@ class SweepStoriesTest {
 
     @Test
     void aFirstDryRunCreatesNothing() {
-        oneFileLosesItsRow();
+        store("used", "unclaimed");
+        name("used");
+        world.pass(AFTER.plusSeconds(1));
 
-        assertThat(call(sweeper::dryRun).trashed()).isEqualTo(1);
+        assertThat(call(sweeper::dryRun).unclaimedKeys()).containsExactly("documents/unclaimed");
         assertThat(call(cluster::buckets)).extracting(BucketInfo::name).containsExactly("files");
     }
 
     @ParameterizedTest
     @CsvSource({"10, 10, 0, 10", "9, 11, 0, 0", "1, 18, 0, 18", "0, 1, 0, 0", "1, 9, 30, 0"})
     void keysThatLookWrongRemoveNothingUntilTheyAreConfirmed(int used, int unused, int young, int trashed) {
-        store(IntStream.range(0, used + unused).mapToObj(n -> "old" + n).toArray(String[]::new));
+        abandon(IntStream.range(0, used + unused).mapToObj(n -> "old" + n).toArray(String[]::new));
         name(IntStream.range(0, used).mapToObj(n -> "old" + n).toArray(String[]::new));
         rows.add("other/key");
         world.pass(AFTER.plusSeconds(1));
@@ -193,6 +213,195 @@ class SweepStoriesTest {
         assertThat(report.problem().orElse("").contains("confirm")).isEqualTo(trashed == 0);
         assertThat(call(sweeper::confirm).problem()).isEmpty();
         assertThat(in(trash)).hasSize(unused);
+    }
+
+    @Test
+    void aFileThatTheQueryHasNeverReturnedStaysUntilASweepIsConfirmed() {
+        store("used", "deleted", "invoice");
+        name("used", "deleted");
+        call(sweeper::sweep);
+        name("used");
+        world.pass(AFTER.plusSeconds(1));
+
+        SweepReport report = call(sweeper::sweep);
+
+        assertThat(report.problem()).isEmpty();
+        assertThat(report.unclaimedKeys()).containsExactly("documents/invoice");
+        assertThat(in(files)).containsExactly("invoice", "used");
+        assertThat(sweeper.lastSweep().orElseThrow().unclaimed()).isEqualTo(1);
+        assertThat(call(sweeper::confirm).unclaimed()).isZero();
+        assertThat(in(trash)).containsExactly("deleted", "invoice");
+    }
+
+    /** The second release has moved a key to its new table, which the first one lacks. */
+    @Test
+    void aReleaseThatIsRolledBackBeginsAnEmptyLedger() {
+        store("used", "moved", "invoice");
+        name("used", "moved");
+        call(sweeper::sweep);
+        query += " UNION ALL SELECT file_key FROM invoice";
+        name("used", "moved", "invoice");
+        call(newSweeper(PATH)::sweep);
+        name("used");
+        world.pass(AFTER.plusSeconds(1));
+
+        assertThat(call(sweeper::sweep).unclaimedKeys()).containsExactly("documents/invoice", "documents/moved");
+        assertThat(in(trash)).isEmpty();
+    }
+
+    @Test
+    void aKeyThatTheLedgerLearnsDuringAReadingHasNotGoneOutOfUse() {
+        store("used", "late");
+        name("used");
+        world.pass(AFTER.plusSeconds(1));
+        afterQuery = () -> {
+            afterQuery = () -> {};
+            world.threads.sleep(ofSeconds(61));
+            name("used", "late");
+            world.threads.await(world.threads.start(world.outside(), newSweeper(PATH)::sweep));
+        };
+
+        call(sweeper::sweep);
+
+        assertThat(in(files)).containsExactly("late", "used");
+    }
+
+    @Test
+    void aStoreLetsTheLedgerLearnOfARowThatLivesForMinutes() {
+        store("used");
+        name("used");
+        running(sweeper);
+        world.pass(ofSeconds(5));
+        store("brief");
+        sweeper.requestReading();
+        world.pass(ofSeconds(30));
+        name("used", "brief");
+        world.pass(ofMinutes(1));
+        name("used");
+        world.pass(ofMinutes(1));
+        int afterReadings = queries;
+        world.pass(ofMinutes(2));
+        assertThat(queries).as("the readings end").isEqualTo(afterReadings);
+
+        world.pass(AFTER.multipliedBy(2));
+
+        assertThat(in(trash)).containsExactly("brief");
+    }
+
+    @ParameterizedTest
+    @CsvSource({"0, 45, 60", "3, 11, 12", "100, 1, 1"})
+    void theReadingsOfAllInstancesAreAMinuteApartAndTakeOnePercentOfTheTime(int seconds, int fewest, int most) {
+        name("used");
+        store("used");
+        List<VirtualSweeper> three = Stream.generate(() -> running(newSweeper(PATH, Duration.ofDays(1))))
+                .limit(3)
+                .toList();
+        world.pass(ofMinutes(2));
+        afterQuery = () -> world.threads.sleep(ofSeconds(seconds));
+        queries = 0;
+
+        for (int upload = 0; upload < 360; upload++) {
+            rows.add("documents/" + upload);
+            three.forEach(VirtualSweeper::requestReading);
+            world.pass(ofSeconds(10));
+        }
+
+        assertThat(queries).isBetween(fewest, most);
+        assertThat(piecesOfTheLedger()).hasSizeLessThan(36);
+    }
+
+    private List<FileInfo> piecesOfTheLedger() {
+        return call(() ->
+                trash.stream(UploadPath.parse(PATH).stateKey() + "/ledger/").toList());
+    }
+
+    @Test
+    void aSweepCompactsTheLedgerToTheKeysThatHaveARowOrAFile() {
+        abandon("expires");
+        oneFileLosesItsRow();
+        call(sweeper::sweep);
+        assertThat(piecesOfTheLedger()).extracting(FileInfo::sizeBytes).containsExactly(24L);
+        world.pass(KEEP.plusSeconds(1));
+
+        call(sweeper::sweep);
+        call(sweeper::sweep);
+
+        assertThat(piecesOfTheLedger()).extracting(FileInfo::sizeBytes).containsExactly(8L);
+    }
+
+    @Test
+    void aDownloadWaitsForAReadingOnlyIfThatCanBeginInTime() {
+        oneFileLosesItsRow();
+        running(sweeper);
+        world.pass(ofSeconds(140));
+        Duration timeout = ofSeconds(30);
+
+        assertThat(call(() -> sweeper.awaitReturn("documents/unused", timeout))).isFalse();
+        world.pass(ofSeconds(1));
+        assertThat(sweeper.lastSweep().orElseThrow().askedFor()).isEqualTo(1);
+        assertThat(call(sweeper::dryRun).askedForKeys()).containsExactly("documents/unused");
+
+        long before = world.loop.nowNanos();
+        assertThat(call(() -> sweeper.awaitReturn("documents/unused", timeout))).isFalse();
+        assertThat(Duration.ofNanos(world.loop.nowNanos() - before)).isLessThan(ofSeconds(1));
+
+        name("used", "unused");
+        world.pass(ofSeconds(40));
+        assertThat(in(trash)).containsExactly("unused");
+        assertThat(call(() -> sweeper.awaitReturn("documents/unused", timeout))).isTrue();
+        world.pass(ofSeconds(1));
+        assertThat(sweeper.lastSweep().orElseThrow().askedFor()).isZero();
+    }
+
+    @Test
+    void aFileWhoseNotesChangeBetweenItsCopyAndItsDeleteStays() {
+        oneFileLosesItsRow();
+        before.put(
+                "deleteBatchAsync",
+                () -> files.annotate("documents/unused", Optional.empty(), notes -> notes.with("reviewed", "yes")));
+
+        SweepReport report = call(sweeper::sweep);
+
+        assertThat(report.problem()).isEmpty();
+        assertThat(in(files)).containsExactly("unused", "used");
+        assertThat(call(sweeper::sweep).trashed()).isEqualTo(1);
+        assertThat(call(() -> trash.find("documents/unused"))
+                        .orElseThrow()
+                        .notes()
+                        .pairs())
+                .containsEntry("reviewed", "yes");
+    }
+
+    @ParameterizedTest
+    @CsvSource({"QUORUM, false", "QUORUM, true", "FAST, false", "FAST, true"})
+    void aDeleteTakesItsKeyFromTheTrashToo(Durability durability, boolean isWrittenAgain) {
+        oneFileLosesItsRow();
+        call(sweeper::sweep);
+        if (isWrittenAgain) {
+            store("unused");
+        }
+        DeleteOptions options = DeleteOptions.defaults().withDurability(durability);
+
+        assertThat(call(() -> files.delete("documents/unused", options))).isEqualTo(isWrittenAgain);
+
+        world.pass(ofSeconds(5));
+        assertThat(in(trash)).isEmpty();
+        assertThat(in(files)).containsExactly("used");
+    }
+
+    /** A sweep of 0.1.0-M8 ends its move with such a delete. */
+    @Test
+    void aDeleteOfOneVersionOrOfAKeyOfTheSweepLeavesTheTrashAlone() {
+        oneFileLosesItsRow();
+        call(sweeper::sweep);
+        String etag = call(() -> files.put("documents/unused", new byte[1])).etag();
+        String state = UploadPath.parse(PATH).stateKey();
+
+        call(() -> files.delete("documents/unused", DeleteOptions.ifMatch(etag)));
+        call(() -> files.delete(state));
+
+        assertThat(in(trash)).containsExactly("unused");
+        assertThat(call(() -> trash.exists(state))).isTrue();
     }
 
     @Test
@@ -245,7 +454,7 @@ class SweepStoriesTest {
         call(sweeper::sweep);
         VirtualSweeper other = running(newSweeper(PATH));
         world.pass(ofSeconds(1));
-        store("unused-too");
+        abandon("unused-too");
         world.pass(AFTER.plusSeconds(70));
         world.require(() -> other.lastSweep().orElseThrow().trashed() == 1, AFTER, "no sweep moves the file");
         name("used", "unused-too");
@@ -404,7 +613,7 @@ class SweepStoriesTest {
     void aSweeperWhoseClockIsAheadRemovesNothingEarly() {
         oneFileLosesItsRow();
         call(sweeper::sweep);
-        store("young");
+        abandon("young");
         skew = Duration.ofDays(40);
 
         call(sweeper::sweep);
@@ -430,7 +639,7 @@ class SweepStoriesTest {
         assertThat(in(files)).containsExactly("used");
 
         world.pass(AFTER.plusMinutes(1));
-        assertThat(call(whole::sweep).trashed()).isEqualTo(1);
+        assertThat(call(whole::confirm).trashed()).isEqualTo(1);
     }
 
     /** The state of the former path looks like that of another application for a while. */
@@ -455,6 +664,8 @@ class SweepStoriesTest {
         Notes retained = Notes.NONE.withHold(new Hold(Hold.Mode.COMPLIANCE, until, false));
         call(() ->
                 files.put("documents/held", new byte[1], PutOptions.defaults().withNotes(retained)));
+        name("held");
+        call(sweeper::sweep);
         oneFileLosesItsRow();
         assertThat(call(sweeper::sweep).unusedKeys()).containsExactly("documents/unused");
 

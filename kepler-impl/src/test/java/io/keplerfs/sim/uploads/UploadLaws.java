@@ -26,7 +26,8 @@ import java.util.function.BooleanSupplier;
  *   <li>No file that a row has named within {@code keep} is gone for good. A row that returns and goes again while its file is in the trash
  *       does not count, because no sweep may have seen it (docs/reference/known-limitations.md#l60).
  *   <li>No sweep touches a file outside its path, a held one, or one whose row has never changed.
- *   <li>In the end each row has its file, with content, type and metadata, and every other file is gone.
+ *   <li>In the end each row has its file, with content, type and metadata. Every other file is gone, at the latest after a confirmation.
+ *       {@link LedgerLaws} says which need none, and which must wait for it.
  * </ul>
  */
 final class UploadLaws {
@@ -83,6 +84,10 @@ final class UploadLaws {
         untouchable.put(file.key(), file.etag());
     }
 
+    void mayGo(String key) {
+        untouchable.remove(key);
+    }
+
     void rowsHaveChanged() {
         Set<String> named = database.keys();
         uploads.forEach((key, upload) ->
@@ -93,6 +98,7 @@ final class UploadLaws {
     boolean look(KeplerCluster cluster) throws KeplerException {
         long began = now();
         Set<String> named = database.keys();
+        Map<String, String> staying = new TreeMap<>(untouchable);
         Map<String, FileInfo> live = list(cluster.bucket(UploadsWorkload.BUCKET));
         Map<String, FileInfo> trash = list(cluster.bucket(TRASH));
         for (String key : List.copyOf(uploads.keySet())) {
@@ -103,7 +109,8 @@ final class UploadLaws {
                 require(isAnywhere(cluster, key) || !mustExist(upload), key + " is gone for good");
             }
         }
-        untouchable.forEach((key, etag) -> require(
+        staying.keySet().retainAll(untouchable.keySet());
+        staying.forEach((key, etag) -> require(
                 live.containsKey(key) && live.get(key).etag().equals(etag), key + " must not be touched, and was"));
         return true;
     }

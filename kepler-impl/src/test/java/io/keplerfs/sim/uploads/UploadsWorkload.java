@@ -2,6 +2,7 @@ package io.keplerfs.sim.uploads;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import com.google.common.reflect.Reflection;
 import io.keplerfs.Bucket;
 import io.keplerfs.BucketSettings;
 import io.keplerfs.Deletion;
@@ -18,26 +19,34 @@ import io.keplerfs.sim.plans.Fault;
 import io.keplerfs.sim.plans.Feature;
 import io.keplerfs.sim.plans.Simulation;
 import io.keplerfs.sim.uploads.ShopDatabase.Query;
+import io.keplerfs.sim.uploads.ShopDatabase.Release;
 import io.keplerfs.sim.whole.WholeNode;
 import io.keplerfs.sim.whole.Workload;
 import io.keplerfs.sim.whole.World;
 import io.keplerfs.sim.workloads.BlockingClient;
 import io.keplerfs.sim.workloads.BlockingClient.Call;
+import io.keplerfs.spring.EmptyTransactions;
 import io.keplerfs.spring.KeplerTemplate;
+import java.io.InputStream;
 import java.io.UncheckedIOException;
+import java.lang.reflect.InvocationTargetException;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.List;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
 import java.util.stream.Stream;
+import org.springframework.transaction.support.TransactionTemplate;
 
 /**
  * Plays an application whose rows name files, while two instances sweep. It draws uploads, replacements, lost updates, cascades,
- * rollbacks, crashes, restores of the database and wrong queries. {@link UploadLaws} judges the files.
+ * rollbacks, commits that Spring does not see, crashes, restores of the database, a second table, wrong queries, and releases with other
+ * queries that come and are rolled back. {@link UploadLaws} and {@link LedgerLaws} judge the files.
  */
 public final class UploadsWorkload implements Workload {
     static final String BUCKET = "shop";
@@ -50,6 +59,7 @@ public final class UploadsWorkload implements Workload {
 
     final World world;
     final ShopDatabase database = new ShopDatabase();
+    final LedgerLaws ledgers = new LedgerLaws();
     final Duration after;
     final Duration keep;
     final int faultRate;
@@ -63,6 +73,8 @@ public final class UploadsWorkload implements Workload {
     private final List<SweepingInstance> sweepers = new ArrayList<>();
     private final List<CompletableFuture<?>> open = new ArrayList<>();
     private final Set<String> writtenAgain = new TreeSet<>();
+    private final boolean hasDeploys;
+    private Release release;
     private int numbers;
     private long archivedNanos;
     private boolean hasFaults = true;
@@ -70,7 +82,14 @@ public final class UploadsWorkload implements Workload {
 
     /** Runs alone, where only the application and its sweepers have faults. */
     UploadsWorkload(World world) {
-        this(world, Duration.ofSeconds(20), Duration.ofMinutes(4), drawSettings(world), () -> true, () -> false, true);
+        this(
+                world,
+                Duration.ofSeconds(world.oneIn(4) ? 100 : 20),
+                Duration.ofMinutes(4),
+                drawSettings(world),
+                () -> true,
+                () -> false,
+                true);
     }
 
     /** Runs in a plan, beside the faults of nodes. Clusters that merge are two stores for one database, which no sweep can know. */
@@ -103,6 +122,8 @@ public final class UploadsWorkload implements Workload {
         this.isExcused = isExcused;
         this.hasTrueClocks = hasTrueClocks;
         this.faultRate = world.anyOf(List.of(0, 6, 20));
+        this.hasDeploys = !world.oneIn(3);
+        this.release = world.anyOf(List.of(Release.values()));
         this.longestStallMillis = keep.toMillis() * 3 / 8;
         this.laws = new UploadLaws(world, database, hasTrueClocks ? keep.toNanos() : 0, isExcused);
     }
@@ -112,6 +133,10 @@ public final class UploadsWorkload implements Workload {
         return world.oneIn(3)
                 ? plain.withVersioning(BucketSettings.Versioning.ON).withHolds()
                 : plain;
+    }
+
+    Release release() {
+        return release;
     }
 
     boolean hasFaults() {
@@ -152,7 +177,7 @@ public final class UploadsWorkload implements Workload {
             return CompletableFuture.completedFuture(true);
         }
         int id = world.random.nextInt(ROWS);
-        switch (world.random.nextInt(16)) {
+        switch (world.random.nextInt(19)) {
             case 0, 1 -> Stream.of(0, 1).forEach(column -> open.add(attempt(cluster -> replace(cluster, id, column))));
             case 2 -> change("cascade", () -> database.rows.keySet().removeIf(row -> row % 3 == id % 3));
             case 3 -> database.backups.add(new TreeMap<>(database.rows));
@@ -160,29 +185,56 @@ public final class UploadsWorkload implements Workload {
             case 5 -> spoilQuery(id);
             case 6 -> open.add(attempt(cluster -> deleteRow(cluster, id)));
             case 7, 8 -> open.add(attempt(cluster -> download(cluster, id)));
+            case 9 -> deploy();
+            case 10 -> open.add(attempt(this::addInvoice));
+            case 11 -> open.add(attempt(world.oneIn(2) ? this::addInvoice : this::deleteInvoice));
             default -> open.add(attempt(cluster -> replace(cluster, id, world.random.nextInt(2))));
         }
         return attempt(laws::look);
     }
 
+    private void deploy() {
+        if (hasDeploys) {
+            release = world.anyOf(List.of(Release.values()));
+            world.note("deploy", release);
+        }
+    }
+
     /** It reads the row first and writes all of it last, as Hibernate does. So it can bring back what another request has replaced. */
-    private boolean replace(KeplerCluster cluster, int id, int column) throws KeplerException {
+    private boolean replace(KeplerCluster cluster, int id, int column) {
         List<String> row = new ArrayList<>(database.rows.getOrDefault(id, List.of()));
         String key = "documents/" + numbers++;
         long began = laws.now();
-        put(cluster, key, PutOptions.defaults());
-        world.threads.sleep(world.upTo(world.oneIn(6) ? 2 * after.toMillis() : 500));
-        if (world.oneIn(5)) {
-            world.count("rollback or crash before the commit");
+        Request request = new Request(cluster);
+        if (world.oneIn(10)) {
+            request.run(kepler -> request.store(kepler, key));
+            world.count("crash before the commit");
             return false;
         }
-        String old = column < row.size() ? row.set(column, key) : null;
-        if (old == null) {
-            row.add(key);
-        }
-        laws.isSafeSince(key, began);
-        change("replacement", () -> database.rows.put(id, List.copyOf(row)));
-        deleteAfterCommit(cluster, old);
+        request.run(kepler -> new TransactionTemplate(new EmptyTransactions()).executeWithoutResult(status -> {
+            request.store(kepler, key);
+            world.threads.sleep(world.upTo(world.oneIn(6) ? 2 * after.toMillis() : 500));
+            boolean rollsBack = world.oneIn(4);
+            if (rollsBack) {
+                status.setRollbackOnly();
+                request.givesUp(key);
+                if (world.oneIn(2)) {
+                    world.count("rollback");
+                    return;
+                }
+            }
+            String old = column < row.size() ? row.set(column, key) : null;
+            if (old == null) {
+                row.add(key);
+            } else if (!rollsBack) {
+                request.givesUp(old);
+            }
+            laws.isSafeSince(key, began);
+            change(
+                    rollsBack ? "commit that Spring does not see" : "replacement",
+                    () -> database.rows.put(id, List.copyOf(row)));
+            kepler.deleteAfterCommit(cluster.bucket(BUCKET), old);
+        }));
         return true;
     }
 
@@ -193,14 +245,108 @@ public final class UploadsWorkload implements Workload {
         return true;
     }
 
-    /** An application that was written before the setting still makes this call. */
     private void deleteAfterCommit(KeplerCluster cluster, String key) {
-        SweptPath setting = SweptPath.reserve(cluster, UploadPath.parse(PATH));
-        try (setting) {
-            new KeplerTemplate(cluster).deleteAfterCommit(cluster.bucket(BUCKET), key);
-        } catch (UncheckedIOException failure) {
-            world.count("failed deleteAfterCommit");
+        Request request = new Request(cluster);
+        request.givesUp(key);
+        request.run(kepler -> kepler.deleteAfterCommit(cluster.bucket(BUCKET), key));
+    }
+
+    /** Its transaction may also want the file of another invoice deleted, and roll back. */
+    private boolean addInvoice(KeplerCluster cluster) {
+        String key = "documents/invoice-" + numbers++;
+        Request request = new Request(cluster);
+        request.run(kepler -> {
+            laws.mustStay(request.store(kepler, key));
+            change("invoice", () -> database.invoices.add(key));
+            new TransactionTemplate(new EmptyTransactions()).executeWithoutResult(status -> {
+                kepler.deleteAfterCommit(cluster.bucket(BUCKET), key);
+                status.setRollbackOnly();
+            });
+        });
+        return true;
+    }
+
+    private boolean deleteInvoice(KeplerCluster cluster) {
+        if (!database.invoices.isEmpty()) {
+            String key = world.anyOf(List.copyOf(database.invoices));
+            laws.mayGo(key);
+            change("delete of an invoice", () -> database.invoices.remove(key));
+            if (world.oneIn(2)) {
+                deleteAfterCommit(cluster, key);
+            }
         }
+        return true;
+    }
+
+    /** Calls the real template in one of the instances. */
+    private final class Request implements SweptPath.Listener {
+        private final KeplerCluster cluster;
+        private final SweepingInstance instance = world.anyOf(sweepers);
+        private final Release ofInstance = instance.release();
+        private final List<String> givenUp = new ArrayList<>();
+        private boolean hasFailed;
+
+        Request(KeplerCluster cluster) {
+            this.cluster = cluster;
+        }
+
+        /** The ledger gets this key when the request ends. */
+        void givesUp(String key) {
+            givenUp.add(key);
+            ledgers.mayLearn(ofInstance, key);
+        }
+
+        void run(Consumer<KeplerTemplate> work) {
+            long began = laws.now();
+            SweptPath setting = SweptPath.sweep(cluster, UploadPath.parse(PATH), this);
+            try (setting) {
+                work.accept(new KeplerTemplate(cluster));
+                ledgers.hasLearned(ofInstance, hasFailed ? List.of() : givenUp, began);
+            } catch (UncheckedIOException failure) {
+                world.count("failed request");
+            }
+        }
+
+        /** The bucket replaces the random key of the template, so that a seed gives one run. */
+        FileInfo store(KeplerTemplate kepler, String key) {
+            Bucket files = Reflection.newProxy(Bucket.class, (proxy, method, arguments) -> {
+                try {
+                    return method.getName().equals("put")
+                            ? put(cluster, key, PutOptions.defaults())
+                            : method.invoke(cluster.bucket(BUCKET), arguments);
+                } catch (InvocationTargetException failed) {
+                    throw failed.getCause();
+                } catch (KeplerException failure) {
+                    throw new UnavailableException("the put has failed", failure);
+                }
+            });
+            return kepler.storeStream(files, "documents/", null, null, InputStream.nullInputStream());
+        }
+
+        @Override
+        public void requestReading() {
+            instance.requestReading();
+        }
+
+        @Override
+        public void addToLedger(Collection<String> keys) throws KeplerException {
+            try {
+                instance.newSweeper(cluster, ofInstance).addToLedger(keys);
+            } catch (KeplerException failure) {
+                hasFailed = true;
+                throw failure;
+            }
+        }
+
+        @Override
+        public boolean awaitReturn(String key, Duration timeout) {
+            throw new AssertionError("no request downloads through the template");
+        }
+    }
+
+    /** A sweep without a confirmation is about to delete this file from the bucket. */
+    void isMoving(Release sweeper, String key) {
+        laws.require(ledgers.mayHave(sweeper, key), key + " is moved, although the ledger of " + sweeper + " lacks it");
     }
 
     private boolean download(KeplerCluster cluster, int id) throws KeplerException {
@@ -240,11 +386,15 @@ public final class UploadsWorkload implements Workload {
 
     /** Lets the application write one of its own keys again, and name it, just when a sweep is about to delete the file. */
     void beforeBatch(List<?> batch) {
-        if (!(batch.get(0) instanceof Deletion deletion) || !world.oneIn(4) || !writtenAgain.add(deletion.key())) {
+        if (!(batch.get(0) instanceof Deletion deletion)
+                || !deletion.key().matches("documents/\\d+")
+                || !world.oneIn(4)
+                || !writtenAgain.add(deletion.key())) {
             return;
         }
         try {
             long began = laws.now();
+            ledgers.isWrittenAgain(deletion.key());
             put(connect(), deletion.key(), PutOptions.defaults());
             laws.isSafeSince(deletion.key(), began);
             change("put beside a sweep", () -> database.rows.put(world.random.nextInt(ROWS), List.of(deletion.key())));
@@ -276,6 +426,8 @@ public final class UploadsWorkload implements Workload {
         hasFaults = false;
         database.query = Query.RIGHT;
         if (hasTrueClocks && !isExcused.getAsBoolean()) {
+            checkEndWithoutConfirmation();
+            release = Release.COMPLETE;
             checkEnd();
         }
         isSweeping = false;
@@ -287,7 +439,23 @@ public final class UploadsWorkload implements Workload {
         }
     }
 
-    /** Nobody helps, unless so many files are unused that the sweep asks for its confirmation. */
+    /** The files that the ledger must have leave the bucket, unless so many are unused that the sweep doubts its keys. */
+    private void checkEndWithoutConfirmation() {
+        List<String> left = List.of();
+        for (int rounds = 0; rounds < 24; rounds++) {
+            world.pass(keep.dividedBy(4));
+            insist(laws::look);
+            left = insist(laws::unused).stream()
+                    .filter(key -> ledgers.mustHave(release, key))
+                    .toList();
+            if (left.isEmpty() || sweepers.get(0).doubtsItsKeys()) {
+                return;
+            }
+        }
+        laws.require(false, "files of the ledger stay: " + left);
+    }
+
+    /** The query has all tables now, and an operator confirms when the sweep asks for that. */
     private void checkEnd() {
         Duration round = keep.dividedBy(4);
         Set<String> left = Set.of();

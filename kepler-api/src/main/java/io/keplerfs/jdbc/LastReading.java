@@ -1,0 +1,39 @@
+package io.keplerfs.jdbc;
+
+import java.time.Duration;
+import java.time.Instant;
+
+/**
+ * Says when any instance has last read the keys of a path, and so when the database may be asked again.
+ *
+ * @param learnedAt when the last reading began whose keys are in the ledger
+ * @param endedAt when the last reading ended, also if it failed
+ * @param took how long the database needed for that one
+ * @param openSince when a reading began that has not ended, or the start of 1970
+ */
+record LastReading(Instant learnedAt, Instant endedAt, Duration took, Instant openSince) {
+    static final LastReading NONE = new LastReading(Instant.EPOCH, Instant.EPOCH, Duration.ZERO, Instant.EPOCH);
+
+    /** Readings then take at most 1 % of the time. */
+    private static final int REST_PER_READING = 99;
+
+    /** The time that a query may take. It cannot renew its claim meanwhile. */
+    private static final Duration LONGEST = Duration.ofMinutes(10);
+
+    Duration rest() {
+        Duration share = took.multipliedBy(REST_PER_READING);
+        return share.compareTo(SweepState.MINUTE) > 0 ? share : SweepState.MINUTE;
+    }
+
+    boolean allowsNext(Instant now) {
+        return !SweepState.isRecent(endedAt, rest(), now) && !SweepState.isRecent(openSince, LONGEST, now);
+    }
+
+    LastReading opened(Instant now) {
+        return new LastReading(learnedAt, endedAt, took, now);
+    }
+
+    LastReading ended(Instant began, Duration time, boolean isInLedger) {
+        return new LastReading(isInLedger ? began : learnedAt, began.plus(time), time, Instant.EPOCH);
+    }
+}
