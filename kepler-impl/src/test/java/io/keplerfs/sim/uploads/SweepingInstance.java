@@ -61,6 +61,12 @@ final class SweepingInstance {
         }
     }
 
+    void requestErasure() {
+        if (sweeper != null) {
+            sweeper.requestErasure();
+        }
+    }
+
     void miss(String key) {
         if (sweeper != null) {
             sweeper.miss(key);
