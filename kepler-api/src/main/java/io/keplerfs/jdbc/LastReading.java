@@ -29,11 +29,6 @@ record LastReading(Instant learnedAt, Instant endedAt, Duration took, Instant op
         return !SweepState.isRecent(endedAt, rest(), now) && !SweepState.isRecent(openSince, LONGEST, now);
     }
 
-    /** An erasure need not wait for the minute. */
-    boolean allowsErasure(Instant now) {
-        return !SweepState.isRecent(endedAt, took.multipliedBy(REST_PER_READING), now);
-    }
-
     LastReading opened(Instant now) {
         return new LastReading(learnedAt, endedAt, took, now);
     }

@@ -112,13 +112,11 @@ final class Sweep {
      */
     SweepReport run(Optional<String> obstacle) throws InterruptedException {
         try {
-            // Orders and ledger come first. Later ones could know of a transaction that the reading has not seen.
-            List<ErasureOrder> orders = kind == Kind.READING ? List.of() : ErasureOrder.all(settings);
+            // The ledger comes first. A later one could have the key of a row that is younger than the reading.
             StoredKeys ledger = StoredKeys.ledger(settings);
             KeysInUse seen = ledger.load(claim);
             KeysInUse keys = readInto(ledger);
             if (kind != Kind.READING) {
-                erase(orders, keys, seen, obstacle);
                 restore(keys, seen);
             }
             if (kind.looksAtFiles()) {
@@ -181,17 +179,7 @@ final class Sweep {
         }
     }
 
-    /** The application has vouched for these files, so no doubt about the keys holds them back. */
-    private void erase(List<ErasureOrder> orders, KeysInUse keys, KeysInUse seen, Optional<String> obstacle) {
-        if (obstacle.isPresent()) {
-            tally.add(Count.OPEN_ERASURES, orders.size());
-        } else {
-            Instant now = unusedBefore.plus(settings.after());
-            orders.forEach(new Erasure(settings, tally, claim, keys, seen, now, kind == Kind.DRY_RUN)::carryOut);
-        }
-    }
-
-    /** It needs no trust in the keys, because a file that returns needlessly does no harm. */
+    /** It comes first and needs no trust in the keys, because a file that returns needlessly does no harm. */
     private void restore(KeysInUse keys, KeysInUse seen) throws KeplerException, InterruptedException {
         StoredKeys downloads = StoredKeys.askedFor(settings);
         KeysInUse asked = downloads.load(claim);

@@ -23,9 +23,6 @@ public final class SweepReport {
         DELETED,
         MISSING,
         ASKED_FOR,
-        ERASED,
-        HELD,
-        OPEN_ERASURES,
         TRASH_FILES,
         TRASH_BYTES;
 
@@ -147,31 +144,6 @@ public final class SweepReport {
         return keysOf(Count.ASKED_FOR);
     }
 
-    /** How many files it has {@linkplain UploadSweeper#erase erased}. */
-    public long erased() {
-        return count(Count.ERASED);
-    }
-
-    /** The keys of {@link #erased()}. */
-    public List<String> erasedKeys() {
-        return keysOf(Count.ERASED);
-    }
-
-    /** How many files a hold has kept from an erasure. A sweep erases them when the hold has ended. */
-    public long held() {
-        return count(Count.HELD);
-    }
-
-    /** The keys of {@link #held()}. */
-    public List<String> heldKeys() {
-        return keysOf(Count.HELD);
-    }
-
-    /** How many erasures are not complete. Each waits for a hold, for the end of its transaction, or for the row of a young file. */
-    public long openErasures() {
-        return count(Count.OPEN_ERASURES);
-    }
-
     /** How many files of this path the trash holds after the sweep. */
     public long trashFiles() {
         return count(Count.TRASH_FILES);
@@ -198,6 +170,6 @@ public final class SweepReport {
     String summary() {
         return "files=" + files() + ", unused=" + unused() + ", trashed=" + trashed() + ", restored=" + restored()
                 + ", deleted=" + deleted() + ", missing=" + missing() + ", unclaimed=" + unclaimed() + ", askedFor="
-                + askedFor() + ", erased=" + erased() + ", held=" + held() + ", openErasures=" + openErasures();
+                + askedFor();
     }
 }

@@ -17,7 +17,6 @@ import java.util.Optional;
 import java.util.Queue;
 import java.util.concurrent.ArrayBlockingQueue;
 import java.util.concurrent.Semaphore;
-import java.util.concurrent.atomic.AtomicLong;
 
 /**
  * Decides for one instance when it sweeps, and reports what has happened. One thread calls {@link #step} again and again. All other
@@ -49,13 +48,10 @@ final class SweepSchedule {
     /** This instance wants readings until one has begun after this time. */
     private volatile Instant readingWantedAfter = SweepState.NEVER;
 
-    private final AtomicLong endedErasures = new AtomicLong();
-
     // Confined to the thread of the steps. The database may have been restored while the application was down.
     private Optional<Instant> sweepWantedSince;
     private boolean hasJustStarted = true;
     private boolean isFileAwaited;
-    private long servedErasures;
     private Optional<Instant> failingSince = Optional.empty();
     private String loggedFailure = "";
 
@@ -78,15 +74,6 @@ final class SweepSchedule {
     /** The row of a new file may take a while, so the wish lasts for a minute. */
     void requestReading() {
         readingWantedAfter = clock.now().plus(SweepState.MINUTE);
-    }
-
-    ErasureOrder orderErasure(String keyOrFolder) throws KeplerException {
-        return ErasureOrder.store(settings, keyOrFolder, clock.now());
-    }
-
-    /** Lets one of the next steps carry out the orders. */
-    void requestErasure() {
-        endedErasures.incrementAndGet();
     }
 
     /** The reading that follows merges the pieces of such calls. */
@@ -143,22 +130,18 @@ final class SweepSchedule {
     Duration step() throws InterruptedException {
         try {
             noteMissesInTrash();
-            long erasures = endedErasures.get();
             SweepTurns.Seen seen = turns.read();
-            Optional<Sweep.Kind> due = due(seen.state(), erasures > servedErasures);
+            Optional<Sweep.Kind> due = due(seen.state());
             if (due.isPresent() && run(seen, due.get()).isPresent()) {
                 sweepWantedSince = due.get().looksAtFiles() ? Optional.empty() : sweepWantedSince;
                 hasJustStarted = false;
-                servedErasures = due.get() == Sweep.Kind.READING ? servedErasures : erasures;
                 isFileAwaited &= due.get() == Sweep.Kind.READING;
             } else {
                 last = seen.state().last();
             }
             failingSince = Optional.empty();
             loggedFailure = "";
-            return min(
-                    isFileAwaited || hasJustStarted || erasures > servedErasures ? Duration.ofSeconds(1) : LOOK_EVERY,
-                    settings.after());
+            return min(isFileAwaited || hasJustStarted ? Duration.ofSeconds(1) : LOOK_EVERY, settings.after());
         } catch (KeplerException | RuntimeException | VirtualMachineError failure) {
             if (Thread.interrupted()) {
                 throw new InterruptedException();
@@ -183,7 +166,7 @@ final class SweepSchedule {
         }
     }
 
-    private Optional<Sweep.Kind> due(SweepState state, boolean isErasureAwaited) {
+    private Optional<Sweep.Kind> due(SweepState state) {
         Instant now = clock.now();
         Optional<Instant> lastBegan = state.last().map(SweepReport::time);
         if (sweepWantedSince
@@ -197,10 +180,7 @@ final class SweepSchedule {
         } else if (state.isSweepDue(settings.after(), now)
                 || (sweepWantedSince.isPresent() && state.allowsEarlySweep(now))) {
             return Optional.of(Sweep.Kind.ORDINARY);
-        } else if (hasJustStarted
-                || state.isSecondLookDue(now)
-                || (isFileAwaited && state.allowsRestorePass(now))
-                || (isErasureAwaited && state.reading().allowsErasure(now))) {
+        } else if (hasJustStarted || state.isSecondLookDue(now) || (isFileAwaited && state.allowsRestorePass(now))) {
             return Optional.of(Sweep.Kind.RESTORE_PASS);
         } else if (state.reading().learnedAt().isBefore(readingWantedAfter)
                 && state.reading().allowsNext(now)) {
@@ -260,13 +240,11 @@ final class SweepSchedule {
                             + report.problem().orElse("no problem"));
             return;
         }
-        boolean hasChanged = report.trashed() + report.restored() + report.deleted() + report.erased() > 0;
+        boolean hasChanged = report.trashed() + report.restored() + report.deleted() > 0;
         log.log(
                 hasChanged ? Level.INFO : Level.DEBUG,
                 kind == Sweep.Kind.RESTORE_PASS
-                        ? report.restored() + " files of " + path
-                                + " are back from the trash, because rows name them, and " + report.erased()
-                                + " are erased"
+                        ? report.restored() + " files of " + path + " are back from the trash, because rows name them"
                         : "swept " + path + " in " + report.duration().toMillis() + " ms: " + report.summary());
         report.problem().ifPresent(text -> log.log(Level.WARNING, "the sweep of " + path + " is incomplete: " + text));
         if (report.missing() > 0) {
@@ -283,12 +261,6 @@ final class SweepSchedule {
                             + " stay although no row names them, because the query has never returned"
                             + " their keys. If it lacks a table, add that. Otherwise confirm a sweep, as docs/java/uploads.md shows."
                             + " The first are " + firstOf(report.unclaimedKeys()));
-        }
-        if (report.held() > 0) {
-            log.log(
-                    Level.WARNING,
-                    "holds keep " + report.held() + " files of " + path + " from their erasure. The first are "
-                            + firstOf(report.heldKeys()));
         }
         if (report.askedFor() > 0 && kind.looksAtFiles()) {
             log.log(

@@ -14,7 +14,7 @@ import java.util.Optional;
  * What the instances know together about the sweeps of one path, and which work is due because of that. It is stored in the notes of an
  * empty file. Times are milliseconds since 1970 by the writer's clock, 0 stands for never, and unknown notes are ignored.
  *
- * <p>A <i>restore pass</i> reads the keys, carries out erasures, and brings files back from the trash. It lists no other files, so it is cheap.
+ * <p>A <i>restore pass</i> reads the keys and brings files back from the trash. It does nothing else, so it is cheap and harmless.
  *
  * @param claimedAt when the instance that is at work last said so
  * @param movedAt when files last went to the trash or a restore pass first failed, until a later restore pass has checked them
@@ -129,15 +129,11 @@ record SweepState(
     private static SweepReport including(SweepReport pass, SweepReport sweep) {
         Map<Count, Long> counts = new EnumMap<>(Count.class);
         for (Count what : Count.values()) {
-            counts.put(
-                    what,
-                    switch (what) {
-                        case RESTORED, ERASED -> sweep.count(what) + pass.count(what);
-                        case TRASH_FILES, TRASH_BYTES, ASKED_FOR, HELD, OPEN_ERASURES ->
-                            (pass.problem().isEmpty() ? pass : sweep).count(what);
-                        default -> sweep.count(what);
-                    });
+            boolean isNewer = pass.problem().isEmpty()
+                    && (what == Count.TRASH_FILES || what == Count.TRASH_BYTES || what == Count.ASKED_FOR);
+            counts.put(what, isNewer ? pass.count(what) : sweep.count(what));
         }
+        counts.put(Count.RESTORED, sweep.restored() + pass.restored());
         return new SweepReport(
                 sweep.time(),
                 sweep.duration(),

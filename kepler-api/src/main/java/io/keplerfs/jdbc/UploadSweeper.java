@@ -192,19 +192,6 @@ public final class UploadSweeper implements AutoCloseable {
         public boolean awaitReturn(String key, Duration timeout) throws KeplerException, InterruptedException {
             return schedule.awaitReturn(key, timeout, wakeUps::release);
         }
-
-        @Override
-        public SweptPath.Erasure orderErasure(String keyOrFolder) throws KeplerException {
-            ErasureOrder order = schedule.orderErasure(keyOrFolder);
-            return () -> {
-                try {
-                    order.end(settings);
-                } finally {
-                    schedule.requestErasure();
-                    wakeUps.release();
-                }
-            };
-        }
     }
 
     /**
@@ -278,26 +265,6 @@ public final class UploadSweeper implements AutoCloseable {
      */
     public SweepReport confirm() throws KeplerException, InterruptedException {
         return await(Sweep.Kind.CONFIRMED);
-    }
-
-    /**
-     * Reads the keys, and erases each file there that no row names, with all its versions, from the bucket and from the trash. <b>That
-     * cannot be undone, and it includes unclaimed files.</b> Call it after the transaction that deletes the rows has ended. The order is
-     * stored first, so a later sweep completes it after a failure or a crash. It also works without {@link #start}.
-     *
-     * <p>In a folder, a file that is younger than {@link #withAfter after}, and whose key the query has never returned, may still get its
-     * row. It moves to the trash now, and a sweep erases it once it has been there for {@code after}.
-     *
-     * @param keyOrFolder a key, or a folder with its closing slash, such as {@code documents/42/}
-     * @return what has happened. The erasure is complete if there is no {@linkplain SweepReport#problem() problem} and no {@linkplain
-     *     SweepReport#openErasures() open erasure}
-     * @throws IllegalArgumentException if the argument is not below the path, or is the whole path, or if the query limits its rows
-     * @throws KeplerException if the order could not be stored, or the cluster does not let the work begin
-     */
-    public SweepReport erase(String keyOrFolder) throws KeplerException, InterruptedException {
-        requireAllRows();
-        schedule.orderErasure(keyOrFolder).end(settings);
-        return await(Sweep.Kind.RESTORE_PASS);
     }
 
     /** Uses a new thread, because a data source may give the caller the connection of its open transaction. */

@@ -14,20 +14,16 @@ import io.keplerfs.admin.AccessKeys;
 import io.keplerfs.admin.ClusterAdmin;
 import io.keplerfs.base.wire.FileNames;
 import io.keplerfs.inner.SweptPath;
-import io.keplerfs.text.ContentHeaders;
 import io.keplerfs.text.Escapes;
-import io.keplerfs.values.ContentTypes;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
 import java.net.URI;
 import java.time.Duration;
 import java.util.List;
-import java.util.Locale;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.UUID;
-import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -39,7 +35,7 @@ import org.springframework.util.ClassUtils;
 import org.springframework.web.multipart.MultipartFile;
 
 /**
- * Stores uploads, serves them and erases them. Thread-safe.
+ * Stores uploads and serves them. Thread-safe.
  *
  * <p>Call {@link #store} in the transaction that writes the row with the file's key, and set {@code kepler.uploads}. Then the rows decide
  * which files stay, and the application deletes none. See
@@ -51,8 +47,8 @@ import org.springframework.web.multipart.MultipartFile;
  * <p>Its calls block. In WebFlux, make them on a scheduler for blocking work.
  */
 public class KeplerTemplate {
-    /** An ending counts only if it names a known type, because any other may be a part of a person's name. */
-    private static final Pattern ENDING = Pattern.compile("\\.[A-Za-z0-9]{1,12}\\z");
+    /** With the UUID and a prefix of up to 68 bytes, a key then fits JPA's default column of 255 characters. */
+    private static final int MAX_NAME_BYTES_IN_KEY = 150;
 
     /** Common file systems allow no longer name. */
     private static final int MAX_DOWNLOAD_NAME_BYTES = 255;
@@ -100,10 +96,9 @@ public class KeplerTemplate {
      * Stores a stream under a new key, and never replaces a file. On return, the file is durable and can be read. If the thread is in a
      * transaction that then rolls back, the file stays. Below a path of {@code kepler.uploads}, a sweep then removes it unless a row names it.
      *
-     * @param prefix the start of the key, such as {@code "invoices/"}, or empty. A random UUID follows it, and the ending of the name if that
-     *     stands for a known type
-     * @param name any text, which becomes the metadata {@code kepler-filename} unless it is null or blank. Slashes, backslashes, control
-     *     characters and what XML cannot carry become underscores, and a name of more than 255 bytes loses its middle
+     * @param prefix the start of the key, such as {@code "invoices/"}, or empty. A random UUID follows it
+     * @param name any text, which ends the key after a hyphen unless it is null or blank. Slashes, backslashes, control characters and
+     *     what XML cannot carry become underscores, and a name of more than 150 bytes loses its middle
      * @param contentType if it is null, malformed or {@code application/octet-stream}, the ending of the name decides
      * @param content is read to its end and not closed
      * @return the new file. Write its {@linkplain FileInfo#key() key} into your row
@@ -111,15 +106,12 @@ public class KeplerTemplate {
      */
     public FileInfo storeStream(
             Bucket bucket, String prefix, @Nullable String name, @Nullable String contentType, InputStream content) {
-        String ending = name == null ? "" : harmlessEnding(name);
+        String ending = name == null || name.isBlank() ? "" : "-" + FileNames.sanitize(name, MAX_NAME_BYTES_IN_KEY);
         String key = Objects.requireNonNull(prefix, "prefix") + UUID.randomUUID() + ending;
         // The UUID makes the key new. With ifAbsent, the put would take up to two more round trips.
         PutOptions options = contentType != null && isInformative(contentType)
                 ? PutOptions.defaults().withContentType(contentType.strip())
-                : PutOptions.defaults().withContentTypeOf("file" + ending);
-        if (name != null && !name.isBlank()) {
-            options = options.withMetadata(ContentHeaders.FILE_NAME, FileNames.sanitize(name, MAX_DOWNLOAD_NAME_BYTES));
-        }
+                : PutOptions.defaults().withContentTypeOf(ending);
         try {
             FileInfo stored = bucket.put(key, content, options);
             tellSweeper(bucket, stored.key());
@@ -130,13 +122,6 @@ public class KeplerTemplate {
             }
             throw new UncheckedIOException(failure);
         }
-    }
-
-    private static String harmlessEnding(String name) {
-        Matcher ending = ENDING.matcher(name);
-        return ending.find() && ContentTypes.of("file" + ending.group()).isPresent()
-                ? ending.group().toLowerCase(Locale.ROOT)
-                : "";
     }
 
     private static boolean isInformative(String contentType) {
@@ -177,43 +162,6 @@ public class KeplerTemplate {
             TransactionFiles.current(KeplerTemplate::addToLedger).hasGivenUp(sweeper, key);
         } else {
             addToLedger(sweeper, List.of(key));
-        }
-    }
-
-    /**
-     * Erases each file there that no row names, with all its versions, from the bucket and from the trash. <b>That cannot be undone.</b>
-     * Call it in the transaction that deletes the rows. It only stores the order, which survives a crash. Once the transaction has ended,
-     * in whichever way, the sweeper reads the keys and acts. So a rollback erases no file whose key the query returns. See {@link
-     * io.keplerfs.jdbc.UploadSweeper#erase}.
-     *
-     * @param keyOrFolder a key, or a folder with its closing slash, such as {@code documents/42/}
-     * @throws UncheckedIOException around a {@link KeplerException}, if the order could not be stored
-     * @throws IllegalStateException if it is below no path of {@code kepler.uploads}, or of a running sweeper
-     * @throws IllegalArgumentException if it is a whole such path
-     */
-    public void erase(Bucket bucket, String keyOrFolder) {
-        SweptPath.Listener sweeper = sweeperOf(bucket, keyOrFolder)
-                .orElseThrow(
-                        () -> new IllegalStateException(
-                                "cannot erase " + bucket.name() + "/" + Escapes.visible(keyOrFolder)
-                                        + ", because no query says which of its files are in use. Add its folder to kepler.uploads, or call Bucket.delete"));
-        try {
-            SweptPath.Erasure order = sweeper.orderErasure(keyOrFolder);
-            if (isInTransaction()) {
-                TransactionFiles.current(KeplerTemplate::addToLedger).beginAtEnd(() -> begin(order));
-            } else {
-                begin(order);
-            }
-        } catch (KeplerException failure) {
-            throw new UncheckedIOException(failure);
-        }
-    }
-
-    private static void begin(SweptPath.Erasure order) {
-        try {
-            order.begin();
-        } catch (KeplerException | IllegalStateException failure) {
-            log.warn("an erasure is stored, but may have to wait for a later sweep: {}", failure.toString());
         }
     }
 
@@ -269,15 +217,14 @@ public class KeplerTemplate {
      * As {@link #respond(Bucket, String, RequestEntity)}, but a browser saves the file instead of showing it.
      *
      * @param downloadName any text. Slashes, backslashes and control characters become underscores, and a name of more than 255 bytes loses
-     *     its middle. If it is null or blank, the name is that of the upload, or else the last segment of the key
+     *     its middle. If it is null or blank, the last segment of the key is the name
      */
     public ResponseEntity<Resource> respond(
             Bucket bucket, String key, RequestEntity<?> request, @Nullable String downloadName) throws KeplerException {
-        FileSnapshot file = snapshot(bucket, key);
-        String name = downloadName == null || downloadName.isBlank()
-                ? ContentHeaders.fileName(key, file.info().metadata())
-                : downloadName;
-        return new FileResponse(file, request, FileNames.attachment(name, MAX_DOWNLOAD_NAME_BYTES)).build();
+        String name =
+                downloadName == null || downloadName.isBlank() ? key.substring(key.lastIndexOf('/') + 1) : downloadName;
+        String disposition = FileNames.attachment(name, MAX_DOWNLOAD_NAME_BYTES);
+        return new FileResponse(snapshot(bucket, key), request, disposition).build();
     }
 
     private FileSnapshot snapshot(Bucket bucket, String key) throws KeplerException {

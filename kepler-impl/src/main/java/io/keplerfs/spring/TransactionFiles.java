@@ -16,7 +16,6 @@ import org.springframework.transaction.support.TransactionSynchronizationManager
 final class TransactionFiles implements TransactionSynchronization {
     private final Map<SweptPath.Listener, List<String>> stored = new LinkedHashMap<>();
     private final Map<SweptPath.Listener, List<String>> givenUp = new LinkedHashMap<>();
-    private final List<Runnable> erasures = new ArrayList<>();
     private final BiConsumer<SweptPath.Listener, List<String>> addToLedger;
 
     private TransactionFiles(BiConsumer<SweptPath.Listener, List<String>> addToLedger) {
@@ -49,10 +48,6 @@ final class TransactionFiles implements TransactionSynchronization {
         givenUp.computeIfAbsent(sweeper, first -> new ArrayList<>()).add(key);
     }
 
-    void beginAtEnd(Runnable erasure) {
-        erasures.add(erasure);
-    }
-
     /** Unlike {@code afterCommit}, this also runs if an earlier callback has thrown. */
     @Override
     public void afterCompletion(int status) {
@@ -62,6 +57,5 @@ final class TransactionFiles implements TransactionSynchronization {
         } else if (status == STATUS_ROLLED_BACK) {
             stored.forEach(addToLedger);
         }
-        erasures.forEach(Runnable::run);
     }
 }

@@ -2,7 +2,6 @@ package io.keplerfs.jdbc;
 
 import io.keplerfs.KeplerCluster;
 import io.keplerfs.KeplerException;
-import io.keplerfs.inner.SweptPath;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Collection;
@@ -17,7 +16,6 @@ public final class VirtualSweeper {
         void forEach(Consumer<String> keys) throws Exception;
     }
 
-    private final SweepSettings settings;
     private final SweepSchedule schedule;
 
     public VirtualSweeper(
@@ -29,10 +27,8 @@ public final class VirtualSweeper {
             Duration keep,
             Supplier<Instant> now,
             Consumer<Duration> pause) {
-        settings = new SweepSettings(cluster, path, keys::forEach, query)
-                .withAfter(after)
-                .withKeep(keep);
-        schedule = new SweepSchedule(settings, new SweepClock() {
+        SweepSettings usual = new SweepSettings(cluster, path, keys::forEach, query);
+        schedule = new SweepSchedule(usual.withAfter(after).withKeep(keep), new SweepClock() {
             @Override
             public Instant now() {
                 return now.get();
@@ -60,21 +56,6 @@ public final class VirtualSweeper {
 
     public boolean awaitReturn(String key, Duration timeout) throws KeplerException, InterruptedException {
         return schedule.awaitReturn(key, timeout, () -> {});
-    }
-
-    /** The result only notes the end of the transaction. */
-    public SweptPath.Erasure orderErasure(String keyOrFolder) throws KeplerException {
-        ErasureOrder order = schedule.orderErasure(keyOrFolder);
-        return () -> order.end(settings);
-    }
-
-    public void requestErasure() {
-        schedule.requestErasure();
-    }
-
-    public SweepReport erase(String keyOrFolder) throws KeplerException, InterruptedException {
-        orderErasure(keyOrFolder).begin();
-        return schedule.sweepNow(Sweep.Kind.RESTORE_PASS);
     }
 
     public void miss(String key) {

@@ -124,33 +124,6 @@ class UploadsPropertyTest {
 
     @Test
     @Tag("long")
-    void anErasureFollowsItsTransactionAndSparesTheFilesOfRows() {
-        application().run(context -> {
-            KeplerTemplate kepler = context.getBean(KeplerTemplate.class);
-            Bucket files = kepler.bucket("files");
-            List<String> keys = List.of(store(kepler, "documents/1/"), store(kepler, "documents/2/"));
-            keys.forEach(key -> sql.update("INSERT INTO document VALUES (?)", key));
-            context.getBean(UploadSweeper.class).sweep();
-
-            for (int owner : List.of(1, 2)) {
-                transaction.executeWithoutResult(status -> {
-                    sql.update("DELETE FROM document WHERE file_key = ?", keys.get(owner - 1));
-                    kepler.erase(files, "documents/" + owner + "/");
-                    if (owner == 1) {
-                        status.setRollbackOnly();
-                    }
-                });
-            }
-
-            await().until(() -> !files.exists(keys.get(1)));
-            assertThat(files.exists(keys.get(0))).isTrue();
-            assertThat(kepler.bucket("kepler-trash.files").list("documents/")).isEmpty();
-            assertThatThrownBy(() -> kepler.erase(files, "other/1/")).hasMessageContaining("kepler.uploads");
-        });
-    }
-
-    @Test
-    @Tag("long")
     void aDownloadBringsTheFileOfAReturnedRowBack() {
         // A sweeper with a short age moves the file, so that no regular sweep of the application can bring it back.
         application().run(context -> {

@@ -28,7 +28,6 @@ class PlantedSweepBugsTest {
         "ledger-outlives-its-query, although the ledger of",
         "sweep-moves-unclaimed-files, although the ledger of",
         "sweep-forgets-its-ledger, files of the ledger stay",
-        "erasure-takes-an-upload-before-its-row, is gone for good",
         "returned-row-gets-no-file, has not come back|unused files stay",
         "sweep-trusts-a-cut-off-query, must not be touched|is gone for good",
         "sweep-trusts-a-query-that-hides-most, must not be touched",

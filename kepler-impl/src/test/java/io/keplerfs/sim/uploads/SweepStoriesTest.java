@@ -4,7 +4,6 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.time.Duration.ofMinutes;
 import static java.time.Duration.ofSeconds;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.keplerfs.Bucket;
 import io.keplerfs.BucketInfo;
@@ -14,7 +13,6 @@ import io.keplerfs.Durability;
 import io.keplerfs.FileInfo;
 import io.keplerfs.Hold;
 import io.keplerfs.KeplerCluster;
-import io.keplerfs.ListOptions;
 import io.keplerfs.Notes;
 import io.keplerfs.PutOptions;
 import io.keplerfs.inner.UploadPath;
@@ -40,7 +38,6 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
-import org.junit.jupiter.params.provider.ValueSource;
 
 /** Scripts single cases of the sweep in virtual time: its table, its guards, its schedule and its races. */
 @Tag("long")
@@ -405,113 +402,6 @@ class SweepStoriesTest {
 
         assertThat(in(trash)).containsExactly("unused");
         assertThat(call(() -> trash.exists(state))).isTrue();
-    }
-
-    private List<String> versionsIn(Bucket bucket) {
-        return call(() -> bucket.versions().listPage(ListOptions.prefix("documents/"), Optional.empty()))
-                .versions()
-                .stream()
-                .map(version -> version.file().key().substring("documents/".length()))
-                .toList();
-    }
-
-    @ParameterizedTest
-    @ValueSource(booleans = {false, true})
-    void anErasureTakesEveryVersionOfTheFilesInItsFolderThatNoRowNames(boolean keepsVersions) {
-        if (keepsVersions) {
-            call(() -> cluster.changeBucket("files", now -> now.withVersioning(BucketSettings.Versioning.ON)));
-        }
-        store("4/unclaimed", "4/needed", "42/other", "4/photo", "4/photo");
-        abandon("4/former");
-        name("4/needed", "4/photo", "42/other");
-        world.pass(AFTER.plusSeconds(1));
-        call(sweeper::sweep);
-        assertThat(in(trash)).containsExactly("4/former");
-        name("4/needed");
-
-        SweepReport report = call(() -> sweeper.erase("documents/4/"));
-
-        assertThat(report.erasedKeys())
-                .containsExactly("documents/4/former", "documents/4/photo", "documents/4/unclaimed");
-        assertThat(report.openErasures()).isZero();
-        assertThat(versionsIn(files)).containsExactly("4/needed", "42/other");
-        assertThat(versionsIn(trash)).isEmpty();
-        name("42/other");
-        assertThat(call(sweeper::sweep).erased()).as("the order is closed").isZero();
-    }
-
-    @Test
-    void anErasureOfAKeyTakesNoLongerKeyAndNeedsNoAge() {
-        store("a", "ab");
-
-        assertThat(call(() -> sweeper.erase("documents/a")).erased()).isEqualTo(1);
-
-        assertThat(in(files)).containsExactly("ab");
-        assertThat(in(trash)).isEmpty();
-    }
-
-    @Test
-    void anUploadThatRacesWithAnErasureWaitsInTheTrashForItsRow() {
-        store("4/gets-its-row", "4/gets-none");
-        assertThat(call(() -> sweeper.erase("documents/4/")).openErasures()).isEqualTo(1);
-        assertThat(in(files)).isEmpty();
-        world.pass(ofSeconds(1));
-        store("4/later");
-        name("4/gets-its-row");
-        call(sweeper::sweep);
-        assertThat(in(files)).containsExactly("4/gets-its-row", "4/later");
-        name("4/gets-its-row", "4/later");
-        world.pass(AFTER);
-
-        SweepReport report = call(sweeper::sweep);
-
-        assertThat(report.erasedKeys()).containsExactly("documents/4/gets-none");
-        assertThat(report.openErasures()).isZero();
-    }
-
-    @Test
-    void anOrderOutlastsItsOpenTransactionAFailedQueryAndACrash() {
-        store("4/photo");
-        name("4/photo");
-        call(() -> newSweeper(PATH).orderErasure("documents/4/"));
-        assertThat(call(sweeper::sweep).openErasures()).isEqualTo(1);
-        name();
-        isDatabaseDown = true;
-        call(sweeper::sweep);
-        assertThat(in(files)).containsExactly("4/photo");
-        isDatabaseDown = false;
-
-        running(newSweeper(PATH));
-        world.pass(ofSeconds(5));
-
-        assertThat(in(files)).isEmpty();
-        assertThat(in(trash)).isEmpty();
-    }
-
-    @Test
-    void theReportNamesWhatAHoldKeepsAndASweepErasesItAfterTheHold() {
-        call(() -> cluster.changeBucket(
-                "files", now -> now.withVersioning(BucketSettings.Versioning.ON).withHolds()));
-        Instant until = Instant.ofEpochMilli(world.outside().wallMillis()).plus(KEEP);
-        Notes retained = Notes.NONE.withHold(new Hold(Hold.Mode.COMPLIANCE, until, false));
-        call(() ->
-                files.put("documents/4/held", new byte[1], PutOptions.defaults().withNotes(retained)));
-        call(() -> files.delete("documents/4/held"));
-
-        assertThat(call(() -> sweeper.erase("documents/4/")).heldKeys()).containsExactly("documents/4/held");
-        assertThat(in(files)).isEmpty();
-        world.pass(KEEP.plusSeconds(1));
-        assertThat(call(sweeper::dryRun).erased()).isEqualTo(1);
-        assertThat(versionsIn(files)).hasSize(2);
-
-        assertThat(call(sweeper::sweep).openErasures()).isZero();
-        assertThat(versionsIn(files)).isEmpty();
-    }
-
-    @ParameterizedTest
-    @ValueSource(strings = {"", "documents/", "documents", "other/4/", "files/documents/4/"})
-    void anErasureMustBeBelowThePath(String target) {
-        assertThatThrownBy(() -> sweeper.orderErasure(target)).hasMessageContaining("below files/documents/");
     }
 
     @Test

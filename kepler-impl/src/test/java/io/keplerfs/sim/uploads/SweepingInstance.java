@@ -61,12 +61,6 @@ final class SweepingInstance {
         }
     }
 
-    void requestErasure() {
-        if (sweeper != null) {
-            sweeper.requestErasure();
-        }
-    }
-
     void miss(String key) {
         if (sweeper != null) {
             sweeper.miss(key);

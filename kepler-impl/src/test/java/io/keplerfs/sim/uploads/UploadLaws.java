@@ -11,7 +11,6 @@ import io.keplerfs.NotFoundException;
 import io.keplerfs.inner.UploadPath;
 import io.keplerfs.sim.whole.World;
 import java.time.Duration;
-import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -27,7 +26,6 @@ import java.util.function.BooleanSupplier;
  *   <li>No file that a row has named within {@code keep} is gone for good. A row that returns and goes again while its file is in the trash
  *       does not count, because no sweep may have seen it (docs/reference/known-limitations.md#l60).
  *   <li>No sweep touches a file outside its path, a held one, or one whose row has never changed.
- *   <li>An erasure takes no file whose row exists or comes within {@code after}. In the end no version is left of the others.
  *   <li>In the end each row has its file, with content, type and metadata. Every other file is gone, at the latest after a confirmation.
  *       {@link LedgerLaws} says which need none, and which must wait for it.
  * </ul>
@@ -44,9 +42,6 @@ final class UploadLaws {
 
         /** Whether a row has named it without a gap since a time at which it was safe. */
         boolean isInUse;
-
-        /** Whether an erasure may take it as soon as no row names it. */
-        boolean isErasable;
     }
 
     private final World world;
@@ -54,7 +49,6 @@ final class UploadLaws {
     private final BooleanSupplier isExcused;
     private final long keepNanos;
     private final Map<String, Upload> uploads = new TreeMap<>();
-    private final Set<String> erased = new TreeSet<>();
     private final Map<String, String> untouchable = new TreeMap<>();
 
     /** @param keepNanos 0 if wrong clocks can make the trash expire at once */
@@ -90,31 +84,6 @@ final class UploadLaws {
         untouchable.put(file.key(), file.etag());
     }
 
-    void mayBeErased(String key) {
-        uploads.get(key).isErasable = true;
-    }
-
-    /** The order is stored, and the rows are gone. */
-    void mustBeErased(Collection<String> keys) {
-        erased.addAll(keys);
-    }
-
-    /** Returns the erased keys of which a version is left. */
-    Set<String> notErased(KeplerCluster cluster) throws KeplerException {
-        Set<String> left = new TreeSet<>();
-        for (String key : erased) {
-            for (String bucket : List.of(UploadsWorkload.BUCKET, TRASH)) {
-                if (cluster.bucket(bucket)
-                        .versions()
-                        .find(key, Optional.empty())
-                        .isPresent()) {
-                    left.add(key);
-                }
-            }
-        }
-        return left;
-    }
-
     void mayGo(String key) {
         untouchable.remove(key);
     }
@@ -147,7 +116,7 @@ final class UploadLaws {
     }
 
     private boolean mustExist(Upload upload) {
-        return upload.isInUse || (!upload.isErasable && now() < upload.safeUntilNanos);
+        return upload.isInUse || now() < upload.safeUntilNanos;
     }
 
     /** A file may change places between two lookups. */

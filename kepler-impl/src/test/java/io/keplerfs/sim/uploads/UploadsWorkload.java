@@ -45,7 +45,7 @@ import org.springframework.transaction.support.TransactionTemplate;
 
 /**
  * Plays an application whose rows name files, while two instances sweep. It draws uploads, replacements, lost updates, cascades,
- * rollbacks, commits that Spring does not see, crashes, restores of the database, a second table, erasures, wrong queries, and releases with other
+ * rollbacks, commits that Spring does not see, crashes, restores of the database, a second table, wrong queries, and releases with other
  * queries that come and are rolled back. {@link UploadLaws} and {@link LedgerLaws} judge the files.
  */
 public final class UploadsWorkload implements Workload {
@@ -74,11 +74,6 @@ public final class UploadsWorkload implements Workload {
     private final List<CompletableFuture<?>> open = new ArrayList<>();
     private final Set<String> writtenAgain = new TreeSet<>();
     private final boolean hasDeploys;
-
-    /** An erasure trusts the query, so in these runs no query hides the keys of owners without an error. */
-    private final boolean hasErasures;
-
-    private final Set<String> erasedFolders = new TreeSet<>();
     private Release release;
     private int numbers;
     private long archivedNanos;
@@ -127,7 +122,6 @@ public final class UploadsWorkload implements Workload {
         this.isExcused = isExcused;
         this.hasTrueClocks = hasTrueClocks;
         this.faultRate = world.anyOf(List.of(0, 6, 20));
-        this.hasErasures = world.oneIn(2);
         this.hasDeploys = !world.oneIn(3);
         this.release = world.anyOf(List.of(Release.values()));
         this.longestStallMillis = keep.toMillis() * 3 / 8;
@@ -183,7 +177,7 @@ public final class UploadsWorkload implements Workload {
             return CompletableFuture.completedFuture(true);
         }
         int id = world.random.nextInt(ROWS);
-        switch (world.random.nextInt(hasErasures ? 25 : 19)) {
+        switch (world.random.nextInt(19)) {
             case 0, 1 -> Stream.of(0, 1).forEach(column -> open.add(attempt(cluster -> replace(cluster, id, column))));
             case 2 -> change("cascade", () -> database.rows.keySet().removeIf(row -> row % 3 == id % 3));
             case 3 -> database.backups.add(new TreeMap<>(database.rows));
@@ -194,11 +188,6 @@ public final class UploadsWorkload implements Workload {
             case 9 -> deploy();
             case 10 -> open.add(attempt(this::addInvoice));
             case 11 -> open.add(attempt(world.oneIn(2) ? this::addInvoice : this::deleteInvoice));
-            case 19, 20, 21, 22 -> open.add(attempt(cluster -> uploadForOwner(cluster, folderOf(id))));
-            case 23, 24 -> {
-                open.add(attempt(cluster -> uploadForOwner(cluster, folderOf(id))));
-                open.add(attempt(cluster -> erase(cluster, folderOf(id))));
-            }
             default -> open.add(attempt(cluster -> replace(cluster, id, world.random.nextInt(2))));
         }
         return attempt(laws::look);
@@ -289,50 +278,6 @@ public final class UploadsWorkload implements Workload {
         return true;
     }
 
-    private static String folderOf(int id) {
-        return "documents/owner-" + id % 2 + "/";
-    }
-
-    private boolean uploadForOwner(KeplerCluster cluster, String folder) {
-        String key = folder + numbers++;
-        long began = laws.now();
-        Request request = new Request(cluster);
-        request.run(kepler -> {
-            request.store(kepler, key);
-            laws.mayBeErased(key);
-            world.threads.sleep(world.upTo(world.oneIn(2) ? after.toMillis() * 3 / 4 : 500));
-            if (laws.now() - began < after.toNanos() * 4 / 5) {
-                laws.isSafeSince(key, began);
-                change("upload of an owner", () -> database.owned.add(key));
-            }
-        });
-        return true;
-    }
-
-    /** The transaction may roll back, and the instance may die right after the commit. */
-    private boolean erase(KeplerCluster cluster, String folder) {
-        Request request = new Request(cluster);
-        erasedFolders.add(folder);
-        world.threads.sleep(world.upTo(500));
-        request.run(kepler -> new TransactionTemplate(new EmptyTransactions()).executeWithoutResult(status -> {
-            List<String> keys = database.owned.stream()
-                    .filter(key -> key.startsWith(folder))
-                    .toList();
-            long began = laws.now();
-            kepler.erase(cluster.bucket(BUCKET), folder);
-            world.threads.sleep(world.upTo(world.oneIn(2) ? after.toMillis() * 3 / 4 : 500));
-            if (world.oneIn(4) || laws.now() - began > after.toNanos() * 4 / 5) {
-                status.setRollbackOnly();
-                world.count("rollback of an erasure");
-            } else {
-                request.hasDied = world.oneIn(3);
-                change(request.hasDied ? "erasure and crash" : "erasure", () -> keys.forEach(database.owned::remove));
-                laws.mustBeErased(keys);
-            }
-        }));
-        return true;
-    }
-
     /** Calls the real template in one of the instances. */
     private final class Request implements SweptPath.Listener {
         private final KeplerCluster cluster;
@@ -340,7 +285,6 @@ public final class UploadsWorkload implements Workload {
         private final Release ofInstance = instance.release();
         private final List<String> givenUp = new ArrayList<>();
         private boolean hasFailed;
-        boolean hasDied;
 
         Request(KeplerCluster cluster) {
             this.cluster = cluster;
@@ -395,17 +339,6 @@ public final class UploadsWorkload implements Workload {
         }
 
         @Override
-        public SweptPath.Erasure orderErasure(String keyOrFolder) throws KeplerException {
-            SweptPath.Erasure order = instance.newSweeper(cluster, ofInstance).orderErasure(keyOrFolder);
-            return () -> {
-                if (!hasDied) {
-                    order.begin();
-                    instance.requestErasure();
-                }
-            };
-        }
-
-        @Override
         public boolean awaitReturn(String key, Duration timeout) {
             throw new AssertionError("no request downloads through the template");
         }
@@ -413,9 +346,7 @@ public final class UploadsWorkload implements Workload {
 
     /** A sweep without a confirmation is about to delete this file from the bucket. */
     void isMoving(Release sweeper, String key) {
-        laws.require(
-                ledgers.mayHave(sweeper, key) || erasedFolders.stream().anyMatch(key::startsWith),
-                key + " is moved, although the ledger of " + sweeper + " lacks it");
+        laws.require(ledgers.mayHave(sweeper, key), key + " is moved, although the ledger of " + sweeper + " lacks it");
     }
 
     private boolean download(KeplerCluster cluster, int id) throws KeplerException {
@@ -441,11 +372,7 @@ public final class UploadsWorkload implements Workload {
     private void spoilQuery(int id) {
         Query query = world.anyOf(List.of(Query.values()));
         boolean canJudge = hasTrueClocks && laws.now() - archivedNanos > 2 * after.toNanos();
-        boolean hidesOwners =
-                Set.of(Query.EMPTY, Query.OTHER_PREFIX, Query.HIDES_MOST).contains(query);
-        if (database.query != Query.RIGHT
-                || (hasErasures && hidesOwners)
-                || (query.name().startsWith("HIDES") && !canJudge)) {
+        if (database.query != Query.RIGHT || (query.name().startsWith("HIDES") && !canJudge)) {
             return;
         }
         world.note("wrong query", query);
@@ -499,7 +426,6 @@ public final class UploadsWorkload implements Workload {
         hasFaults = false;
         database.query = Query.RIGHT;
         if (hasTrueClocks && !isExcused.getAsBoolean()) {
-            checkErasures();
             checkEndWithoutConfirmation();
             release = Release.COMPLETE;
             checkEnd();
@@ -511,15 +437,6 @@ public final class UploadsWorkload implements Workload {
         if (!isExcused.getAsBoolean()) {
             insist(laws::look);
         }
-    }
-
-    private void checkErasures() {
-        Set<String> left = insist(laws::notErased);
-        for (int rounds = 0; rounds < 24 && !left.isEmpty(); rounds++) {
-            world.pass(keep.dividedBy(4));
-            left = insist(laws::notErased);
-        }
-        laws.require(left.isEmpty(), "erased files stay: " + left);
     }
 
     /** The files that the ledger must have leave the bucket, unless so many are unused that the sweep doubts its keys. */
