@@ -229,6 +229,19 @@ class RemoteSweepTest {
     }
 
     @Test
+    void aDeleteLeavesATrashWithAPolicyAlone() throws Exception {
+        files.put("docs/a", TEXT);
+        moveToTrash(sweeper(Caller.FEWEST_RIGHTS), "docs/a");
+        String deny = """
+                {"Statement":[{"Effect":"Deny","Principal":"*","Action":"s3:DeleteObject","Resource":"arn:aws:s3:::%s/*"}]}""".formatted(trash.name());
+        cluster.changeBucket(trash.name(), settings -> settings.withNote(S3Notes.POLICY, deny));
+
+        connect(readAndWrite()).bucket(files.name()).delete("docs/a");
+
+        assertThat(keysOf(trash)).containsExactly("docs/a");
+    }
+
+    @Test
     void aKeyThatLacksARightForTheTrashIsToldSoAndChangesNothing() throws Exception {
         files.put("docs/unused", TEXT);
         awaitUnused("docs/unused");

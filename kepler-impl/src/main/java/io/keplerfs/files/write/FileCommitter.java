@@ -48,6 +48,7 @@ import io.keplerfs.files.usage.QuotaGuard;
 import io.keplerfs.inner.UploadPath;
 import io.keplerfs.spi.QueueRow;
 import io.keplerfs.spi.RegisterKey;
+import io.keplerfs.text.S3Notes;
 import io.keplerfs.values.NodeId;
 import io.keplerfs.values.VersionId;
 import java.time.Duration;
@@ -221,13 +222,14 @@ public record FileCommitter(
     /**
      * Whoever deletes a key also means its copy in the trash of uploads. A delete that names a version does not, because the sweeps of
      * every release end a move with one. Only the cache is asked, so other buckets pay nothing. It has the trash on each node that has seen
-     * its creation or has served a sweeper.
+     * its creation or has served a sweeper. A trash with a policy keeps its copy, because the gateways have not checked that policy.
      */
     private CompletableFuture<Boolean> deleteFromTrash(
             String bucket, String key, DeleteOptions options, VersionId version, CallContext call) {
         UploadPath swept = new UploadPath(bucket, "");
         Optional<BucketRecord> trash = buckets.whole(swept.trash())
-                .filter(record -> bucket.equals(record.settings().notes().get(UploadPath.TRASH_MARK)));
+                .filter(record -> bucket.equals(record.settings().notes().get(UploadPath.TRASH_MARK)))
+                .filter(record -> !record.settings().notes().containsKey(S3Notes.POLICY));
         if (trash.isEmpty()
                 || !swept.covers(key)
                 || options.ifMatch().isPresent()
