@@ -381,7 +381,10 @@ public final class Pool {
     private CompletableFuture<?> start(SimThreads.Work<?> work) {
         CompletableFuture<?> result = world.threads.start(world.outside(), work);
         world.when(result, (ended, failure) -> {
-            if (failure != null && !(failure instanceof IOException || failure instanceof Killed)) {
+            if (failure != null
+                    && !(failure instanceof IOException
+                            || failure instanceof Killed
+                            || failure instanceof SimThreads.Over)) {
                 world.violation("a caller has failed: " + Throwables.getStackTraceAsString(failure));
             }
         });

@@ -89,7 +89,7 @@ public final class SimThreads implements AutoCloseable {
     }
 
     /** Unwinds the threads that are left at the end. */
-    private static final class Over extends Error {
+    public static final class Over extends Error {
         private static final long serialVersionUID = 1;
     }
 
