@@ -42,7 +42,7 @@ final class DamagingProxy implements AutoCloseable {
 
     DamagingProxy(String gateway) throws IOException {
         this.gateway = gateway;
-        server = HttpServer.create(new InetSocketAddress(InetAddress.getByName("127.0.0.1"), 0), 0);
+        server = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
         server.createContext("/", this::pass);
         server.setExecutor(threads);
         server.start();

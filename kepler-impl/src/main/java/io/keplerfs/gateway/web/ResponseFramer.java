@@ -159,8 +159,9 @@ final class ResponseFramer extends ChannelOutboundHandlerAdapter {
                 public int write(ByteBuffer content) throws IOException {
                     int start = content.position();
                     for (boolean hasRoom = true; hasRoom && content.hasRemaining(); ) {
-                        hasRoom = frames.roomBytes() == Frames.CONTENT_BYTES
-                                        && content.remaining() >= Frames.CONTENT_BYTES
+                        boolean hasFullFrames = frames.roomBytes() == Frames.CONTENT_BYTES
+                                && content.remaining() >= Frames.CONTENT_BYTES;
+                        hasRoom = hasFullFrames
                                 ? writeFullFrames((GatheringByteChannel) socket, content)
                                 : writePart((GatheringByteChannel) socket, content);
                     }
