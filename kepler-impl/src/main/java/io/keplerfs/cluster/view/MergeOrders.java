@@ -255,7 +255,10 @@ public final class MergeOrders {
         } else if (!own.equals(Optional.of(request.ours()))) {
             return completedFuture(Answer.UNKNOWN);
         }
-        return loop.onLoop(store.read(tables -> new Answer(false, hasNoFile(tables), settings.apply(tables))))
+        // The sender of an order needs no facts, which cost a read of all buckets and keys.
+        return loop.onLoop(store.read(tables -> request.orders()
+                        ? Answer.UNKNOWN
+                        : new Answer(false, hasNoFile(tables), settings.apply(tables))))
                 .thenApply(stored -> new Answer(
                         note(request), stored.isEmpty() && !views.former().isHandingOver(), stored.settings()));
     }
