@@ -369,7 +369,7 @@ class DamagedBodiesTest {
         GatewayFixture.Answer answer = node.get(0, "/v1/files/fixed/large", RealGateways.ROOT);
 
         assertThat(answer.body()).isEqualTo(LARGE);
-        assertThat(answer.headers().toString()).doesNotContainIgnoringCase("frames");
+        assertThat(answer.headers().toString()).doesNotContainIgnoringCase(Frames.HEADER, Frames.ENCODING);
     }
 
     @ParameterizedTest
