@@ -626,6 +626,18 @@ public final class FileWorkload implements Workload {
         }
     }
 
+    /** A write that keeps no version may have replaced an arriving one. A merge cannot tell, and keeps that as a conflict. */
+    private static CompletableFuture<FileSnapshot> keptVersion(Bucket bucket, KeyHistory file, VersionId version) {
+        boolean isInDoubt =
+                file.is("both") && file.calls.stream().anyMatch(call -> call.kind != Kind.GET && !call.isKept);
+        return bucket.versions()
+                .snapshotAsync(file.key, version, GetOptions.defaults())
+                .exceptionallyCompose(
+                        failure -> isInDoubt && CompletionFailures.unwrap(failure) instanceof NotFoundException
+                                ? bucket.conflicts().snapshotAsync(file.key, version, GetOptions.defaults())
+                                : CompletableFuture.failedFuture(failure));
+    }
+
     private void checkWhole(KeyHistory file) {
         insist("a file is lost: " + file.key + " stays unavailable", () -> readLast(file));
         Set<Integer> kept = new HashSet<>(Set.of(Iterables.getLast(file.calls).seen));
@@ -634,10 +646,7 @@ public final class FileWorkload implements Workload {
                 VersionId version = Objects.requireNonNull(call.receipt).version();
                 kept.add(insist(
                         "a version is lost: " + file.key + " " + call,
-                        () -> on(
-                                world.someNode(),
-                                bucket -> verified(
-                                        bucket.versions().snapshotAsync(file.key, version, GetOptions.defaults())))));
+                        () -> on(world.someNode(), bucket -> verified(keptVersion(bucket, file, version)))));
             }
         }
         if (file.hasRivals) {
