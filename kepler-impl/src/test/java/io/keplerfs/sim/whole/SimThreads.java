@@ -113,7 +113,11 @@ public final class SimThreads implements AutoCloseable {
             }
         }
 
+        /** A thread that the end of the run has unwound may still have a timer. */
         void resume() {
+            if (!strands.contains(this)) {
+                return;
+            }
             running = this;
             turn.release();
             turnOfLoop.acquireUninterruptibly();
