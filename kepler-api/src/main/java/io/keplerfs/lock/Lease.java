@@ -41,8 +41,8 @@ import org.jspecify.annotations.Nullable;
  * </pre>
  *
  * The cluster compares the tokens before it stores the file. See {@link io.keplerfs.PutOptions#withFencingToken} and {@link
- * io.keplerfs.DeleteOptions#withFencingToken}. Each new holder has a higher token than all before it. Tokens begin at the
- * cluster's time in microseconds. So they keep rising after the lock file was deleted, and after its bucket was created anew.
+ * io.keplerfs.DeleteOptions#withFencingToken}. Each new holder has a higher token than all before it. Tokens keep up with
+ * the time in microseconds. So they keep rising after the lock file was deleted, and after its bucket was created anew.
  *
  * <p><b>Taking over.</b> A waiting process takes over when the lock file has not changed for the holder's ttl and a tenth more.
  * It measures this with its own monotonic clock, from the moment when it first saw that version, so wall clocks do not matter.

@@ -75,15 +75,15 @@ final class LeaseRequest {
             return mine;
         }
         requireFree(current, record);
-        return take(current, (record.token() == 0 ? tokenBefore(current) : record.token()) + 1);
+        return take(current, Math.max(record.token(), timeMicros(current)) + 1);
     }
 
     /**
-     * A restore or a new bucket loses the tokens of a lock, which other systems may remember. So those of a new lock file begin at its
-     * time in microseconds. No lock changes its holder that often, and a double still holds the number exactly.
+     * A restore, a merge or a new bucket loses tokens of a lock, which its files and other systems remember. So tokens keep up with the
+     * time of the lock file in microseconds. No lock changes its holder that often, and a double still holds the number exactly.
      */
-    private static long tokenBefore(FileInfo created) {
-        return TimeUnit.MILLISECONDS.toMicros(created.modifiedAt().toEpochMilli());
+    private static long timeMicros(FileInfo lock) {
+        return TimeUnit.MILLISECONDS.toMicros(lock.modifiedAt().toEpochMilli());
     }
 
     private Lease take(FileInfo current, long token) throws KeplerException {

@@ -13,9 +13,12 @@ import io.keplerfs.PreconditionFailedException;
 import io.keplerfs.PutOptions;
 import io.keplerfs.lock.Lease;
 import io.keplerfs.lock.LeaseOptions;
+import io.keplerfs.lock.file.LeaseFile;
+import io.keplerfs.lock.file.LeaseRecord;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -63,6 +66,16 @@ class LeaseClusterTest {
         assertThat(Lease.acquire(there, "lock", ONCE).token()).isGreaterThan(old.token());
     }
 
+    /** A merge or a forced view can leave the lock file of one past beside a protected file of another. */
+    @Test
+    void aLockFileWithLowTokensOvertakesTheTokensThatWereIssuedElsewhere() throws Exception {
+        Lease elsewhere = Lease.acquire(here, "other lock", ONCE);
+        LeaseRecord low = new LeaseRecord(3, ONCE.ttl(), "earlier", Optional.empty());
+        here.put("lock", new byte[0], LeaseFile.of(here, "lock", ONCE.ttl()).options(low));
+
+        assertThat(Lease.acquire(there, "lock", ONCE).token()).isGreaterThanOrEqualTo(elsewhere.token());
+    }
+
     @Test
     void embeddedAndRemoteHoldersFollowEachOtherWithRisingTokens() throws Exception {
         Lease first = Lease.acquire(here, "lock", ONCE);
@@ -71,14 +84,16 @@ class LeaseClusterTest {
         assertThat(first.release()).isTrue();
 
         Lease second = Lease.acquire(there, "lock", ONCE);
-        assertThat(second.token()).isEqualTo(first.token() + 1);
+        assertThat(second.token()).isGreaterThan(first.token());
         second.renew();
         second.release();
         here.delete("lock");
 
-        for (long token = first.token() + 2; token < first.token() + 4; token++) {
+        long last = second.token();
+        for (int holder = 0; holder < 2; holder++) {
             try (Lease next = Lease.acquire(there, "lock", ONCE)) {
-                assertThat(next.token()).isEqualTo(token);
+                assertThat(next.token()).isGreaterThan(last);
+                last = next.token();
             }
         }
     }
@@ -98,8 +113,6 @@ class LeaseClusterTest {
             }));
         }
 
-        List<Long> tokens =
-                rivals.stream().map(CompletableFuture::join).sorted().toList();
-        assertThat(tokens).map(token -> token - tokens.get(0)).containsExactly(0L, 1L, 2L, 3L, 4L, 5L);
+        assertThat(rivals).map(CompletableFuture::join).doesNotHaveDuplicates();
     }
 }

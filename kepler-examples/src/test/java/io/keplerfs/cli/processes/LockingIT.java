@@ -84,16 +84,21 @@ class LockingIT {
         process.getOutputStream().flush();
     }
 
+    private long awaitToken(String holder) throws Exception {
+        awaitLine(holder, "; press Enter");
+        Matcher held = Pattern.compile("holds token (\\d+)").matcher(Files.readString(log(holder)));
+        assertThat(held.find()).isTrue();
+        return Long.parseLong(held.group(1));
+    }
+
     @Test
     void theLateWriteOfAStoppedHolderIsRefusedAndNeverSeen() throws Exception {
         Process first = example(daemons.a(), "first");
-        awaitLine("first", "holds token ");
-        Matcher held = Pattern.compile("holds token (\\d+)").matcher(Files.readString(log("first")));
-        assertThat(held.find()).isTrue();
-        long token = Long.parseLong(held.group(1)) + 1;
+        long firstToken = awaitToken("first");
         signal(first, "-STOP");
         Process second = example(daemons.b(), "second");
-        awaitLine("second", "holds token " + token);
+        long token = awaitToken("second");
+        assertThat(token).isGreaterThan(firstToken);
         pressEnter(second);
         awaitLine("second", "wrote version");
 

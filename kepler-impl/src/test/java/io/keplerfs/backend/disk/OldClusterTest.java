@@ -175,7 +175,7 @@ class OldClusterTest {
         reports.put("fenced", new byte[1], PutOptions.defaults().withFencingToken(7));
         LeaseOptions patient = LeaseOptions.of("today", Duration.ofSeconds(10)).withPatience(TIMEOUT);
         try (Lease lease = Lease.acquire(reports, "lock", patient)) {
-            assertThat(lease.token()).isEqualTo(2);
+            assertThat(lease.token()).isGreaterThan(1);
         }
     }
 
