@@ -535,7 +535,12 @@ public final class FastWrites {
 
     private CompletableFuture<Void> addToHistory(Attempt attempt) {
         RemovalDoubt doubt = new RemovalDoubt(
-                conflicts, attempt.pending().key(), attempt.value(), attempt.former(), mayHideDelete(attempt));
+                conflicts,
+                histories.writer().date,
+                attempt.pending().key(),
+                attempt.value(),
+                attempt.former(),
+                mayHideDelete(attempt));
         return histories.deliver(doubt, reupload).thenCompose(added -> remove(attempt.pending()));
     }
 

@@ -24,6 +24,7 @@ public record HistoryDelivery(
         CompletableFuture<?> safe = History.of(doubt.written()).provesVersioning()
                 ? bucketChanges.awaitVersioning(doubt.key().bucket())
                 : completedFuture(null);
-        return safe.thenCompose(known -> new HistoryMerge(reader, writer, reupload, doubt).run());
+        return safe.thenCompose(known -> doubt.date().refresh())
+                .thenCompose(agreed -> new HistoryMerge(reader, writer, reupload, doubt).run());
     }
 }

@@ -5,6 +5,7 @@ import static java.util.concurrent.CompletableFuture.completedFuture;
 import io.keplerfs.Hold;
 import io.keplerfs.cluster.register.value.HybridClock;
 import io.keplerfs.cluster.register.value.RegisterValue;
+import io.keplerfs.files.commit.AgreedDate;
 import io.keplerfs.files.format.History;
 import io.keplerfs.files.format.HistoryFormat;
 import io.keplerfs.files.format.StoredVersion;
@@ -24,6 +25,7 @@ import java.util.concurrent.CompletableFuture;
  */
 record RemovalDoubt(
         ConflictStore conflicts,
+        AgreedDate date,
         RegisterKey key,
         RegisterValue written,
         OptionalLong mergedMillis,
@@ -32,8 +34,7 @@ record RemovalDoubt(
     /** Whether this version, which the current value lacks, may have been removed from it. */
     boolean concerns(StoredVersion version, RegisterValue current) {
         Hold hold = version.manifest().notes().hold();
-        if (hold.mode() == Hold.Mode.COMPLIANCE
-                && hold.until().toEpochMilli() > conflicts.node().loop().wallMillis()) {
+        if (hold.mode() == Hold.Mode.COMPLIANCE && hold.until().toEpochMilli() > date.millis()) {
             return false;
         }
         long earliestDelivery = mergedMillis.orElse(written.millis());

@@ -2,10 +2,13 @@ package io.keplerfs.sim.members;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.keplerfs.BucketSettings;
 import io.keplerfs.BucketSettings.Versioning;
 import io.keplerfs.DeleteOptions;
 import io.keplerfs.Durability;
+import io.keplerfs.Hold;
 import io.keplerfs.ListOptions;
+import io.keplerfs.Notes;
 import io.keplerfs.PutOptions;
 import io.keplerfs.files.EmbeddedCluster;
 import io.keplerfs.sim.plans.Simulation;
@@ -16,6 +19,7 @@ import io.keplerfs.spi.PendingWriteRow;
 import io.keplerfs.spi.RegisterKey;
 import io.keplerfs.values.VersionId;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -98,16 +102,8 @@ class RemovedVersionStoriesTest {
         IntStream.range(0, PAGES_OF_VERSIONS).forEach(i -> apart.put(small, KEY, "version " + i));
         List<VersionId> written = versions(apart, small);
         keepVersions(apart, large);
-        apart.put(large, "other", "so that this cluster survives");
-        RegisterKey key = apart.await(((EmbeddedCluster) large.cluster()).registerOf(World.BUCKET, KEY));
-        apart.meet();
-        apart.loop.runUntil(
-                () -> apart.clusters.get(0).stream()
-                        .anyMatch(node ->
-                                node.onDisk(tables -> tables.register(key)).live()),
-                Duration.ofMinutes(2));
 
-        apart.clusters.get(1).forEach(WholeNode::crash);
+        crashDuringTheHandOver(apart);
         remove(apart, large, written.get(0));
         apart.clusters.get(1).forEach(WholeNode::start);
         apart.awaitOne(apart.nodes);
@@ -118,6 +114,47 @@ class RemovedVersionStoriesTest {
                 .conflicts()
                 .forEach(conflict -> found.add(conflict.loser().version()));
         assertThat(found).containsAll(written.subList(1, written.size()));
+    }
+
+    @Test
+    void aClockThatIsAheadTurnsNoRetainedVersionIntoAConflict() {
+        ClustersApart apart = new ClustersApart(1, List.of(3, 2));
+        WholeNode large = apart.nodes.get(0);
+        WholeNode small = apart.clusters.get(1).get(0);
+        for (WholeNode node : List.of(large, small)) {
+            keepVersions(apart, node);
+            apart.await(node.cluster().changeBucketAsync(World.BUCKET, BucketSettings::withHolds));
+        }
+        Instant until = Instant.ofEpochMilli(small.life().wallMillis()).plus(Duration.ofHours(1));
+        PutOptions retained = PutOptions.defaults()
+                .withNotes(Notes.NONE.withHold(Hold.NONE.withRetention(Hold.Mode.COMPLIANCE, until)));
+        IntStream.range(0, PAGES_OF_VERSIONS)
+                .forEach(i -> apart.await(ClustersApart.files(small).putAsync(KEY, new byte[8], retained)));
+        apart.put(small, KEY, "removed");
+        List<VersionId> written = versions(apart, small);
+        crashDuringTheHandOver(apart);
+        remove(apart, large, written.get(0));
+
+        apart.clusters.get(1).forEach(WholeNode::start);
+        apart.clusters.get(1).forEach(node -> node.setSkew(Duration.ofHours(2)));
+        apart.awaitOne(apart.nodes);
+
+        assertThat(versions(apart, large)).containsExactlyInAnyOrderElementsOf(written.subList(1, written.size()));
+    }
+
+    /** Lets the clusters meet, and ends the nodes of the second one when its first versions have arrived. */
+    private static void crashDuringTheHandOver(ClustersApart apart) {
+        WholeNode large = apart.nodes.get(0);
+        apart.put(large, "other", "so that this cluster survives");
+        RegisterKey key = apart.await(((EmbeddedCluster) large.cluster()).registerOf(World.BUCKET, KEY));
+        apart.meet();
+        apart.loop.runUntil(
+                () -> apart.clusters.get(0).stream()
+                        .anyMatch(node ->
+                                node.onDisk(tables -> tables.register(key)).live()),
+                Duration.ofMinutes(2));
+
+        apart.clusters.get(1).forEach(WholeNode::crash);
     }
 
     /** A snapshot of the node would have the pending write again. */
