@@ -163,6 +163,7 @@ class WholeNodeCostTest {
 
         // The new member also scans the records of buckets, and reads the only one, at their owners.
         assertThat(joins[1]).isLessThan(19L * size + 3 * World.REPLICATION);
+        assertThat(joins[2]).isLessThan(22L * size + 2 * World.REPLICATION);
     }
 
     private static long requestsOfJoin(long seed, int size) {

@@ -478,7 +478,7 @@ final class BucketCaller extends Caller {
         Outcome outcome = switch (call.kind) {
             // A source can vanish, and an upload can expire.
             case MOVE, COPY, JOIN, RESTORE -> isMissing ? Outcome.NOTHING : null;
-            case MULTIPART -> isMissing || isFromBeforeEncryption(failure) ? Outcome.NOTHING : null;
+            case MULTIPART -> isMissing || Pool.isFromBeforeEncryption(failure) ? Outcome.NOTHING : null;
             // A restore gives up if the file changes while it compares or writes. One that keeps a newer file has a
             // condition.
             case BACKUP_RESTORE ->
@@ -494,12 +494,6 @@ final class BucketCaller extends Caller {
             default -> isRefused ? Outcome.REFUSED : null;
         };
         return Optional.ofNullable(outcome);
-    }
-
-    /** A bucket that has begun to encrypt refuses the plain uploads that are still open. */
-    private static boolean isFromBeforeEncryption(IOException failure) {
-        return failure instanceof InvalidRequestException
-                && failure.getMessage().contains("takes only encrypted files");
     }
 
     /** An expiry also names the notes that it has judged. The claim of a move is a note. */

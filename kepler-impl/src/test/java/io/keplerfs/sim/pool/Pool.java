@@ -1,6 +1,7 @@
 package io.keplerfs.sim.pool;
 
 import com.google.common.base.Throwables;
+import io.keplerfs.InvalidRequestException;
 import io.keplerfs.KeplerCluster;
 import io.keplerfs.NotFoundException;
 import io.keplerfs.UnavailableException;
@@ -404,5 +405,11 @@ public final class Pool {
             }
             world.pass(Duration.ofSeconds(seconds));
         }
+    }
+
+    /** A bucket that has begun to encrypt refuses the plain uploads that are still open. */
+    public static boolean isFromBeforeEncryption(Throwable failure) {
+        return failure instanceof InvalidRequestException
+                && failure.getMessage().contains("takes only encrypted files");
     }
 }

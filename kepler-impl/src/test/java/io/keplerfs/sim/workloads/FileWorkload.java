@@ -32,6 +32,7 @@ import io.keplerfs.sim.plans.Losses;
 import io.keplerfs.sim.plans.Operator;
 import io.keplerfs.sim.plans.Order;
 import io.keplerfs.sim.plans.Simulation;
+import io.keplerfs.sim.pool.Pool;
 import io.keplerfs.sim.whole.ContentGenerator;
 import io.keplerfs.sim.whole.WholeNode;
 import io.keplerfs.sim.whole.Workload;
@@ -406,12 +407,8 @@ public final class FileWorkload implements Workload {
         return Result.MAYBE;
     }
 
-    /** A bucket that has begun to encrypt refuses the plain uploads that are still open. */
     private boolean isUploadFromBeforeEncryption(Call call, Throwable failure) {
-        return call.isInParts
-                && run.plan.has(Feature.SETTINGS)
-                && failure instanceof InvalidRequestException
-                && failure.getMessage().contains("takes only encrypted files");
+        return call.isInParts && run.plan.has(Feature.SETTINGS) && Pool.isFromBeforeEncryption(failure);
     }
 
     private void acknowledged(Call call, FileInfo receipt) {
