@@ -82,7 +82,7 @@ public final class HttpAnswer {
                 snapshot instanceof ContentHeaders.Holder holder
                         ? holder.contentHeaders()
                         : ContentHeaders.inNotes(file.notes().pairs()));
-        String name = URLEncoder.encode(file.key().substring(file.key().lastIndexOf('/') + 1), UTF_8)
+        String name = URLEncoder.encode(ContentHeaders.fileName(file.key(), file.metadata()), UTF_8)
                 .replace("+", "%20")
                 .replace("*", "%2A");
         headers.putIfAbsent(ContentHeaders.DISPOSITION, "inline; filename*=UTF-8''" + name);

@@ -23,6 +23,15 @@ public final class SweptPath implements AutoCloseable {
 
         /** A download has not found this file. Returns whether it is back from the trash within the timeout. */
         boolean awaitReturn(String key, Duration timeout) throws KeplerException, InterruptedException;
+
+        /** Stores the order to erase the files there that no row names. */
+        Erasure orderErasure(String keyOrFolder) throws KeplerException;
+    }
+
+    /** An order that is stored. */
+    public interface Erasure {
+        /** Says how its transaction has ended, if that is known. After a commit, the sweeper carries the order out on its own thread. */
+        void end(boolean isCommit) throws KeplerException;
     }
 
     /** The files stay, and at worst count as unclaimed. */
@@ -36,6 +45,12 @@ public final class SweptPath implements AutoCloseable {
         @Override
         public boolean awaitReturn(String key, Duration timeout) {
             return false;
+        }
+
+        @Override
+        public Erasure orderErasure(String keyOrFolder) {
+            throw new IllegalStateException(
+                    "the sweeper of this path is not running. Erase files once the application has started");
         }
     };
 

@@ -7,6 +7,7 @@ import io.keplerfs.text.Excerpt;
 import io.keplerfs.text.Words;
 import io.keplerfs.work.Hashes;
 import java.util.HexFormat;
+import java.util.regex.Pattern;
 
 /**
  * Names the files that one sweep decides about, and the bucket that is their trash.
@@ -25,6 +26,10 @@ public record UploadPath(String bucket, String prefix) {
 
     /** File systems, mirrors and sweeps keep their own files under keys with this start. No row names those. */
     private static final String OWN_KEYS = ".kepler";
+
+    /** Up to 0.1.0-M8, a key of {@code store} ended with a UUID, a hyphen and the name of the upload. */
+    private static final Pattern NAME_IN_KEY =
+            Pattern.compile("(?s)(\\p{XDigit}{8}(?:-\\p{XDigit}{4}){3}-\\p{XDigit}{12})-.*");
 
     private static final int LONGEST_BUCKET_NAME = 63;
     private static final int LONGEST_KEY_BYTES = 1024;
@@ -61,6 +66,11 @@ public record UploadPath(String bucket, String prefix) {
     /** Whether a lookup would accept this text. A row or a request may hold any. */
     public static boolean isPossibleKey(String key) {
         return !key.isEmpty() && UTF_8.newEncoder().canEncode(key) && key.getBytes(UTF_8).length <= LONGEST_KEY_BYTES;
+    }
+
+    /** Ends a key, or a text that has one, before the user's file name. So the name does not outlast its file in a log or a report. */
+    public static String withoutName(String text) {
+        return NAME_IN_KEY.matcher(text).replaceFirst("$1...");
     }
 
     public boolean overlaps(UploadPath other) {

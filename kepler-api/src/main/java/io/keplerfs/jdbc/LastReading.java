@@ -29,6 +29,10 @@ record LastReading(Instant learnedAt, Instant endedAt, Duration took, Instant op
         return !SweepState.isRecent(endedAt, rest(), now) && !SweepState.isRecent(openSince, LONGEST, now);
     }
 
+    boolean hasRested(Instant now) {
+        return !SweepState.isRecent(endedAt, took.multipliedBy(REST_PER_READING), now);
+    }
+
     LastReading opened(Instant now) {
         return new LastReading(learnedAt, endedAt, took, now);
     }

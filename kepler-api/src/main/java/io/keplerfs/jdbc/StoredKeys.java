@@ -75,12 +75,16 @@ final class StoredKeys {
     /** The keys that the present query has returned, and those that a rollback or {@code deleteAfterCommit} has given up. */
     static StoredKeys ledger(SweepSettings settings) {
         String text = settings.revision() + "\0" + settings.query();
-        return new StoredKeys(settings, "ledger", hash(text.getBytes(UTF_8)) + "/");
+        return new StoredKeys(settings, "ledger", hash(text) + "/");
     }
 
     /** The keys that a download has found only in the trash. */
     static StoredKeys askedFor(SweepSettings settings) {
         return new StoredKeys(settings, "asked", "");
+    }
+
+    static String hash(String text) {
+        return hash(text.getBytes(UTF_8));
     }
 
     private static String hash(byte[] bytes) {
@@ -90,7 +94,7 @@ final class StoredKeys {
     /** Reads the set, which is empty if there is no trash. */
     KeysInUse load(Sweep.Claim claim) throws KeplerException {
         List<KeysInUse> all = new ArrayList<>();
-        for (FileInfo piece : list()) {
+        for (FileInfo piece : list(trash, folder)) {
             pieces.put(piece.key(), piece);
             if (piece.key().startsWith(own)) {
                 KeysInUse keys = read(piece);
@@ -105,7 +109,8 @@ final class StoredKeys {
         return loaded;
     }
 
-    private List<FileInfo> list() throws KeplerException {
+    /** Lists a folder of a trash that may not exist. */
+    static List<FileInfo> list(Bucket trash, String folder) throws KeplerException {
         List<FileInfo> found = new ArrayList<>();
         ListOptions first = ListOptions.prefix(folder);
         try {

@@ -43,11 +43,17 @@ final class Sweep {
         CONFIRMED,
         DRY_RUN,
         RESTORE_PASS,
+        /** A restore pass that also carries out the orders to erase. It counts the files, so that it doubts the same keys as a sweep. */
+        ERASURE,
         /** Only adds the keys to the ledger. */
         READING;
 
         boolean looksAtFiles() {
             return this != RESTORE_PASS && this != READING;
+        }
+
+        boolean isWholeSweep() {
+            return looksAtFiles() && this != ERASURE;
         }
     }
 
@@ -84,6 +90,8 @@ final class Sweep {
     private final Claim claim;
     private final SweepTally tally = new SweepTally();
     private final UploadTrash places;
+    private final List<Erasure> erasures = new ArrayList<>();
+    private final Instant now;
     private final Instant unusedBefore;
     private final Instant expiredBefore;
     private final Instant began;
@@ -99,6 +107,7 @@ final class Sweep {
         this.kind = kind;
         this.claim = claim;
         this.places = new UploadTrash(settings.cluster(), path, tally::fail);
+        this.now = now;
         this.unusedBefore = now.minus(settings.after());
         this.expiredBefore = now.minus(settings.keep());
         this.began = clock.now();
@@ -112,21 +121,27 @@ final class Sweep {
      */
     SweepReport run(Optional<String> obstacle) throws InterruptedException {
         try {
-            // The ledger comes first. A later one could have the key of a row that is younger than the reading.
+            // Orders and ledger come first. Later ones could know of a transaction that the reading has not seen.
+            List<ErasureOrder> orders = kind == Kind.READING ? List.of() : loadOrders();
             StoredKeys ledger = StoredKeys.ledger(settings);
             KeysInUse seen = ledger.load(claim);
             KeysInUse keys = readInto(ledger);
             if (kind != Kind.READING) {
-                restore(keys, seen);
+                restore(keys, seen, orders);
             }
             if (kind.looksAtFiles()) {
                 countFiles(keys, seen);
                 Optional<String> doubt = obstacle.or(() -> isTrusted ? Optional.empty() : doubtAbout(keys));
                 doubt.ifPresent(tally::stopBecause);
                 if (doubt.isEmpty()) {
+                    erasures.forEach(erasure -> erasure.carryOut(keys, orders));
+                }
+                if (doubt.isEmpty() && kind.isWholeSweep()) {
                     trashUnused(keys, seen);
                     emptyTrash(keys);
                 }
+            }
+            if (kind.isWholeSweep()) {
                 findMissing(keys);
                 // A key that has neither a row nor a file is of no more use.
                 var unused = write(() -> ledger.replaceWith(KeysInUse.union(List.of(keys, seen.marked()))));
@@ -137,6 +152,16 @@ final class Sweep {
             tally.stopBecause("the sweep has stopped early: " + failure.getMessage());
         }
         return tally.report(began, clock.now());
+    }
+
+    private List<ErasureOrder> loadOrders() throws KeplerException {
+        List<ErasureOrder> orders = ErasureOrder.all(settings);
+        tally.add(Count.OPEN_ERASURES, orders.size());
+        for (ErasureOrder order : kind.looksAtFiles() ? orders : List.<ErasureOrder>of()) {
+            erasures.add(new Erasure(settings, order, tally, claim, now, kind == Kind.DRY_RUN));
+            claim.keep(false);
+        }
+        return orders;
     }
 
     private KeysInUse readInto(StoredKeys ledger)
@@ -162,7 +187,7 @@ final class Sweep {
             }
             return true;
         } catch (KeplerException failure) {
-            tally.fail("written (the ledger in " + path.trash() + ")", failure);
+            tally.fail("written", "the ledger in " + path.trash(), failure);
             return false;
         }
     }
@@ -179,8 +204,9 @@ final class Sweep {
         }
     }
 
-    /** It comes first and needs no trust in the keys, because a file that returns needlessly does no harm. */
-    private void restore(KeysInUse keys, KeysInUse seen) throws KeplerException, InterruptedException {
+    /** It needs no trust in the keys, because a file that returns needlessly does no harm. */
+    private void restore(KeysInUse keys, KeysInUse seen, List<ErasureOrder> orders)
+            throws KeplerException, InterruptedException {
         StoredKeys downloads = StoredKeys.askedFor(settings);
         KeysInUse asked = downloads.load(claim);
         Predicate<FileInfo> isNamed = entry -> {
@@ -195,7 +221,8 @@ final class Sweep {
         };
         walkTrash(isNamed, named -> {
             List<FileInfo> needed = places.withoutFile(named);
-            for (FileInfo entry : kind == Kind.DRY_RUN ? needed : places.restore(needed)) {
+            List<FileInfo> restored = kind == Kind.DRY_RUN ? needed : places.restore(needed);
+            for (FileInfo entry : restored) {
                 tally.add(Count.RESTORED, entry.key());
                 tally.addToTrash(-1, entry.sizeBytes());
                 if (kind == Kind.DRY_RUN) { // A real sweep finds these files in its listing.
@@ -204,8 +231,22 @@ final class Sweep {
                 }
                 expired -= isExpired(entry) ? 1 : 0;
             }
+            if (kind != Kind.DRY_RUN && !restored.isEmpty()) {
+                eraseAgain(restored, orders);
+            }
         });
         var unused = write(() -> downloads.replaceWith(asked.marked()));
+    }
+
+    /** An erasure may have committed since the keys were read. It would take a file that has just returned for a later upload. */
+    private void eraseAgain(List<FileInfo> restored, List<ErasureOrder> beforeReading) throws KeplerException {
+        List<ErasureOrder> later = new ArrayList<>(ErasureOrder.all(settings));
+        later.removeIf(order -> !order.isCommitted() || beforeReading.stream().anyMatch(order::isSameCommit));
+        for (FileInfo entry : restored) {
+            if (later.stream().anyMatch(order -> order.names(entry.key()))) {
+                ErasureOrder.store(settings, entry.key(), clock.now()).commit(settings, Duration.ZERO);
+            }
+        }
     }
 
     private void countFiles(KeysInUse keys, KeysInUse seen) throws KeplerException, InterruptedException {
@@ -214,12 +255,17 @@ final class Sweep {
             var unused = seen.mark(file.key());
             if (keys.mark(file.key()) || keys.contains(file.key())) {
                 filesInUse++;
-            } else if (mayGo(file)) {
+            } else if (mayGo(file) && !(isKnown(file, seen) && isAwaited(file))) {
                 tally.add(isKnown(file, seen) ? Count.UNUSED : Count.UNCLAIMED, file.key());
             }
             return false;
         };
         walk(places.files, count, none -> {});
+    }
+
+    /** Such a file is no reason for doubt, or the erasure of the largest owner would hold itself back. */
+    private boolean isAwaited(FileInfo file) {
+        return erasures.stream().anyMatch(erasure -> erasure.awaits(file.key()));
     }
 
     private boolean isKnown(FileInfo file, KeysInUse seen) {
@@ -249,7 +295,9 @@ final class Sweep {
 
     private void trashUnused(KeysInUse keys, KeysInUse seen) throws KeplerException, InterruptedException {
         if (tally.count(Count.UNUSED) > 0) {
-            walk(places.files, file -> mayGo(file) && !keys.contains(file.key()) && isKnown(file, seen), unused -> {
+            Predicate<FileInfo> isUnused =
+                    file -> mayGo(file) && !keys.contains(file.key()) && isKnown(file, seen) && !isAwaited(file);
+            walk(places.files, isUnused, unused -> {
                 claim.keep(true);
                 for (FileInfo file : kind == Kind.DRY_RUN ? unused : places.moveIn(unused)) {
                     tally.add(Count.TRASHED, 1);
@@ -307,7 +355,7 @@ final class Sweep {
     /** A key that ends with a slash marks a directory, which no row names. */
     private boolean mayGo(FileInfo file) {
         Hold hold = file.notes().hold();
-        boolean isHeld = hold.legal() || hold.until().isAfter(unusedBefore.plus(settings.after()));
+        boolean isHeld = hold.legal() || hold.until().isAfter(now);
         return file.modifiedAt().isBefore(unusedBefore)
                 && !isHeld
                 && !file.key().endsWith("/");

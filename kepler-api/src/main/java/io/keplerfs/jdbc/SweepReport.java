@@ -2,6 +2,7 @@ package io.keplerfs.jdbc;
 
 import java.time.Duration;
 import java.time.Instant;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -23,6 +24,10 @@ public final class SweepReport {
         DELETED,
         MISSING,
         ASKED_FOR,
+        ERASED,
+        HELD,
+        OPEN_ERASURES,
+        UNCONFIRMED_ERASURES,
         TRASH_FILES,
         TRASH_BYTES;
 
@@ -51,6 +56,12 @@ public final class SweepReport {
         SweepTally nothing = new SweepTally();
         nothing.stopBecause(problem);
         return nothing.report(now, now);
+    }
+
+    SweepReport withOpenErasures(long open) {
+        Map<Count, Long> changed = new HashMap<>(counts);
+        changed.put(Count.OPEN_ERASURES, open);
+        return new SweepReport(time, duration, changed, keys, problem);
     }
 
     /** When the sweep began. */
@@ -99,7 +110,7 @@ public final class SweepReport {
         return keysOf(Count.UNCLAIMED);
     }
 
-    /** How many unused files it has moved to the trash. It is 0 if the keys looked wrong. */
+    /** How many files it has moved to the trash. It is 0 if the keys looked wrong. */
     public long trashed() {
         return count(Count.TRASHED);
     }
@@ -144,6 +155,39 @@ public final class SweepReport {
         return keysOf(Count.ASKED_FOR);
     }
 
+    /** How many files it has {@linkplain UploadSweeper#erase erased}. */
+    public long erased() {
+        return count(Count.ERASED);
+    }
+
+    /** The keys of {@link #erased()}. */
+    public List<String> erasedKeys() {
+        return keysOf(Count.ERASED);
+    }
+
+    /** How many files a hold has kept from an erasure. A sweep erases them when the hold has ended. */
+    public long held() {
+        return count(Count.HELD);
+    }
+
+    /** The keys of {@link #held()}. */
+    public List<String> heldKeys() {
+        return keysOf(Count.HELD);
+    }
+
+    /** How many erasures are not complete. Each waits for the commit of its transaction, for its turn, for a young file, or for a hold. */
+    public long openErasures() {
+        return count(Count.OPEN_ERASURES);
+    }
+
+    /**
+     * The keys and folders of the open erasures whose commit nobody has noted, as after a crash, and which have files without a row. Such an
+     * erasure deletes nothing. {@linkplain UploadSweeper#erase Repeat it} if it is still wanted.
+     */
+    public List<String> unconfirmedErasures() {
+        return keysOf(Count.UNCONFIRMED_ERASURES);
+    }
+
     /** How many files of this path the trash holds after the sweep. */
     public long trashFiles() {
         return count(Count.TRASH_FILES);
@@ -170,6 +214,6 @@ public final class SweepReport {
     String summary() {
         return "files=" + files() + ", unused=" + unused() + ", trashed=" + trashed() + ", restored=" + restored()
                 + ", deleted=" + deleted() + ", missing=" + missing() + ", unclaimed=" + unclaimed() + ", askedFor="
-                + askedFor();
+                + askedFor() + ", erased=" + erased() + ", held=" + held() + ", openErasures=" + openErasures();
     }
 }

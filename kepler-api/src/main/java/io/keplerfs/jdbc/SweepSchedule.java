@@ -5,6 +5,7 @@ import io.keplerfs.ForbiddenException;
 import io.keplerfs.KeplerException;
 import io.keplerfs.NotFoundException;
 import io.keplerfs.UnavailableException;
+import io.keplerfs.inner.SweptPath;
 import io.keplerfs.inner.UploadPath;
 import io.keplerfs.text.Escapes;
 import java.lang.System.Logger.Level;
@@ -15,6 +16,7 @@ import java.util.Collection;
 import java.util.List;
 import java.util.Optional;
 import java.util.Queue;
+import java.util.Set;
 import java.util.concurrent.ArrayBlockingQueue;
 import java.util.concurrent.Semaphore;
 
@@ -41,6 +43,7 @@ final class SweepSchedule {
     private final SweepSettings settings;
     private final SweepClock clock;
     private final SweepTurns turns;
+    private final OpenErasures erasures;
     private final Queue<String> misses = new ArrayBlockingQueue<>(MOST_MISSES);
     private final Semaphore waitingDownloads = new Semaphore(MOST_WAITING_DOWNLOADS);
     private volatile Optional<SweepReport> last = Optional.empty();
@@ -52,6 +55,7 @@ final class SweepSchedule {
     private Optional<Instant> sweepWantedSince;
     private boolean hasJustStarted = true;
     private boolean isFileAwaited;
+    private List<ErasureOrder> triedOrders = List.of();
     private Optional<Instant> failingSince = Optional.empty();
     private String loggedFailure = "";
 
@@ -59,11 +63,12 @@ final class SweepSchedule {
         this.settings = settings;
         this.clock = clock;
         this.turns = new SweepTurns(settings, clock);
+        this.erasures = new OpenErasures(settings, clock);
         this.sweepWantedSince = Optional.of(clock.now());
     }
 
     Optional<SweepReport> last() {
-        return last;
+        return last.map(report -> report.withOpenErasures(erasures.count()));
     }
 
     /** Notes a key that a download has not found. Returns whether the next step has something new to look at. */
@@ -74,6 +79,11 @@ final class SweepSchedule {
     /** The row of a new file may take a while, so the wish lasts for a minute. */
     void requestReading() {
         readingWantedAfter = clock.now().plus(SweepState.MINUTE);
+    }
+
+    /** The next step finds the order once it is committed. */
+    SweptPath.Erasure orderErasure(String keyOrFolder) throws KeplerException {
+        return erasures.order(keyOrFolder);
     }
 
     /** The reading that follows merges the pieces of such calls. */
@@ -131,17 +141,25 @@ final class SweepSchedule {
         try {
             noteMissesInTrash();
             SweepTurns.Seen seen = turns.read();
-            Optional<Sweep.Kind> due = due(seen.state());
+            List<ErasureOrder> dueOrders = erasures.refresh().stream()
+                    .filter(order -> order.isDue(settings.after(), clock.now()))
+                    .toList();
+            boolean isErasureAwaited = !Set.copyOf(triedOrders).containsAll(dueOrders);
+            Optional<Sweep.Kind> due = due(seen.state(), isErasureAwaited);
             if (due.isPresent() && run(seen, due.get()).isPresent()) {
-                sweepWantedSince = due.get().looksAtFiles() ? Optional.empty() : sweepWantedSince;
+                sweepWantedSince = due.get().isWholeSweep() ? Optional.empty() : sweepWantedSince;
                 hasJustStarted = false;
+                // The sweeps go on with an order that has failed, or that waits for a hold.
+                triedOrders = due.get().looksAtFiles() ? dueOrders : triedOrders;
                 isFileAwaited &= due.get() == Sweep.Kind.READING;
             } else {
                 last = seen.state().last();
             }
             failingSince = Optional.empty();
             loggedFailure = "";
-            return min(isFileAwaited || hasJustStarted ? Duration.ofSeconds(1) : LOOK_EVERY, settings.after());
+            return min(
+                    isFileAwaited || hasJustStarted || isErasureAwaited ? Duration.ofSeconds(1) : LOOK_EVERY,
+                    settings.after());
         } catch (KeplerException | RuntimeException | VirtualMachineError failure) {
             if (Thread.interrupted()) {
                 throw new InterruptedException();
@@ -166,7 +184,7 @@ final class SweepSchedule {
         }
     }
 
-    private Optional<Sweep.Kind> due(SweepState state) {
+    private Optional<Sweep.Kind> due(SweepState state, boolean isErasureAwaited) {
         Instant now = clock.now();
         Optional<Instant> lastBegan = state.last().map(SweepReport::time);
         if (sweepWantedSince
@@ -180,6 +198,8 @@ final class SweepSchedule {
         } else if (state.isSweepDue(settings.after(), now)
                 || (sweepWantedSince.isPresent() && state.allowsEarlySweep(now))) {
             return Optional.of(Sweep.Kind.ORDINARY);
+        } else if (isErasureAwaited && state.allowsErasure(now)) {
+            return Optional.of(Sweep.Kind.ERASURE);
         } else if (hasJustStarted || state.isSecondLookDue(now) || (isFileAwaited && state.allowsRestorePass(now))) {
             return Optional.of(Sweep.Kind.RESTORE_PASS);
         } else if (state.reading().learnedAt().isBefore(readingWantedAfter)
@@ -227,8 +247,19 @@ final class SweepSchedule {
             last = SweepState.of(seen.state().after(kind, report.get()).toNotes())
                     .last();
             log(report.get(), kind);
+            if (kind.looksAtFiles() && erasures.count() + report.get().openErasures() > 0) {
+                countErasures();
+            }
         }
         return report;
+    }
+
+    private void countErasures() {
+        try {
+            var unused = erasures.refresh();
+        } catch (KeplerException failure) {
+            log.log(Level.DEBUG, "the next step counts the open erasures of " + settings.path() + ": " + failure);
+        }
     }
 
     private void log(SweepReport report, Sweep.Kind kind) {
@@ -240,11 +271,13 @@ final class SweepSchedule {
                             + report.problem().orElse("no problem"));
             return;
         }
-        boolean hasChanged = report.trashed() + report.restored() + report.deleted() > 0;
+        boolean hasChanged = report.trashed() + report.restored() + report.deleted() + report.erased() > 0;
         log.log(
                 hasChanged ? Level.INFO : Level.DEBUG,
-                kind == Sweep.Kind.RESTORE_PASS
-                        ? report.restored() + " files of " + path + " are back from the trash, because rows name them"
+                !kind.isWholeSweep()
+                        ? report.restored() + " files of " + path
+                                + " are back from the trash, because rows name them, and " + report.erased()
+                                + " are erased"
                         : "swept " + path + " in " + report.duration().toMillis() + " ms: " + report.summary());
         report.problem().ifPresent(text -> log.log(Level.WARNING, "the sweep of " + path + " is incomplete: " + text));
         if (report.missing() > 0) {
@@ -254,7 +287,7 @@ final class SweepSchedule {
                             + " Restore the files from a backup, as docs/java/uploads.md shows, or correct the rows. The first are "
                             + firstOf(report.missingKeys()));
         }
-        if (report.unclaimed() > 0) {
+        if (report.unclaimed() > 0 && kind.isWholeSweep()) {
             log.log(
                     Level.WARNING,
                     report.unclaimed() + " files of " + path
@@ -262,7 +295,21 @@ final class SweepSchedule {
                             + " their keys. If it lacks a table, add that. Otherwise confirm a sweep, as docs/java/uploads.md shows."
                             + " The first are " + firstOf(report.unclaimedKeys()));
         }
-        if (report.askedFor() > 0 && kind.looksAtFiles()) {
+        if (report.held() > 0) {
+            log.log(
+                    Level.WARNING,
+                    "holds keep " + report.held() + " files of " + path + " from their erasure. The first are "
+                            + firstOf(report.heldKeys()));
+        }
+        if (!report.unconfirmedErasures().isEmpty()) {
+            log.log(
+                    Level.WARNING,
+                    report.unconfirmedErasures().size() + " erasures in " + path
+                            + " delete nothing, because nobody has noted their commit."
+                            + " Repeat those that are wanted, as docs/java/uploads.md shows. The first are "
+                            + firstOf(report.unconfirmedErasures()));
+        }
+        if (report.askedFor() > 0 && kind.isWholeSweep()) {
             log.log(
                     Level.WARNING,
                     "downloads have asked for " + report.askedFor() + " files in the trash of " + path
@@ -272,7 +319,11 @@ final class SweepSchedule {
     }
 
     private static List<String> firstOf(List<String> keys) {
-        return keys.stream().limit(MOST_LOGGED_KEYS).map(Escapes::visible).toList();
+        return keys.stream()
+                .limit(MOST_LOGGED_KEYS)
+                .map(UploadPath::withoutName)
+                .map(Escapes::visible)
+                .toList();
     }
 
     private static Duration min(Duration one, Duration other) {

@@ -14,7 +14,7 @@ import java.util.Optional;
  * What the instances know together about the sweeps of one path, and which work is due because of that. It is stored in the notes of an
  * empty file. Times are milliseconds since 1970 by the writer's clock, 0 stands for never, and unknown notes are ignored.
  *
- * <p>A <i>restore pass</i> reads the keys and brings files back from the trash. It does nothing else, so it is cheap and harmless.
+ * <p>A <i>restore pass</i> reads the keys, and brings files back from the trash. It lists no other files, so it is cheap.
  *
  * @param claimedAt when the instance that is at work last said so
  * @param movedAt when files last went to the trash or a restore pass first failed, until a later restore pass has checked them
@@ -75,6 +75,12 @@ record SweepState(
         return !isRecent(restoredAt, reading.rest().plus(reading.took()), now);
     }
 
+    /** An erasure need not wait for the minute. But it reads the keys and lists the files, and rests for both as other work does. */
+    boolean allowsErasure(Instant now) {
+        Duration rest = last.map(SweepReport::duration).orElse(Duration.ZERO).multipliedBy(REST_PER_SWEEP);
+        return reading.hasRested(now) && !isRecent(restoredAt, rest, now);
+    }
+
     /** A time far in the future is not recent either, so that one wrong clock does not stop all sweeps. */
     static boolean isRecent(Instant time, Duration limit, Instant now) {
         return Duration.between(time, now).abs().compareTo(limit) < 0;
@@ -96,7 +102,7 @@ record SweepState(
     SweepState after(Sweep.Kind kind, SweepReport report) {
         return switch (kind) {
             case READING -> claimed(NEVER);
-            case RESTORE_PASS -> afterRestorePass(report);
+            case RESTORE_PASS, ERASURE -> afterRestorePass(report, kind == Sweep.Kind.ERASURE);
             default -> afterSweep(report);
         };
     }
@@ -110,14 +116,14 @@ record SweepState(
      * A pass with a problem is repeated like a second look, and brings the next sweep forward, whose report replaces that problem. The restored
      * files count for the last sweep, so that health shows them.
      */
-    private SweepState afterRestorePass(SweepReport pass) {
+    private SweepState afterRestorePass(SweepReport pass, boolean isErasure) {
         boolean hasFailed = pass.problem().isPresent();
         return new SweepState(
                 NEVER,
                 hasFailed && movedAt.equals(NEVER) ? pass.time() : movedAfter(pass),
                 hasFailed ? pass.time().plus(pass.duration()) : pass.time(),
                 hasFailed ? Math.max(1, failures) : failures,
-                last.map(sweep -> including(pass, sweep)),
+                last.map(sweep -> including(pass, isErasure, sweep)),
                 reading);
     }
 
@@ -126,14 +132,20 @@ record SweepState(
         return run.problem().isEmpty() && isLateEnough ? NEVER : movedAt;
     }
 
-    private static SweepReport including(SweepReport pass, SweepReport sweep) {
+    private static SweepReport including(SweepReport pass, boolean isErasure, SweepReport sweep) {
         Map<Count, Long> counts = new EnumMap<>(Count.class);
         for (Count what : Count.values()) {
-            boolean isNewer = pass.problem().isEmpty()
-                    && (what == Count.TRASH_FILES || what == Count.TRASH_BYTES || what == Count.ASKED_FOR);
-            counts.put(what, isNewer ? pass.count(what) : sweep.count(what));
+            counts.put(
+                    what,
+                    switch (what) {
+                        case HELD, UNCONFIRMED_ERASURES ->
+                            (isErasure && pass.problem().isEmpty() ? pass : sweep).count(what);
+                        case RESTORED, ERASED -> sweep.count(what) + pass.count(what);
+                        case TRASH_FILES, TRASH_BYTES, ASKED_FOR, OPEN_ERASURES ->
+                            (pass.problem().isEmpty() ? pass : sweep).count(what);
+                        default -> sweep.count(what);
+                    });
         }
-        counts.put(Count.RESTORED, sweep.restored() + pass.restored());
         return new SweepReport(
                 sweep.time(),
                 sweep.duration(),

@@ -1,6 +1,8 @@
 package io.keplerfs.jdbc;
 
+import io.keplerfs.inner.UploadPath;
 import io.keplerfs.jdbc.SweepReport.Count;
+import io.keplerfs.text.Escapes;
 import io.keplerfs.text.Excerpt;
 import java.time.Duration;
 import java.time.Instant;
@@ -51,9 +53,11 @@ final class SweepTally {
     }
 
     /** Notes that one file stays where it is. The sweep goes on with the others. */
-    void fail(String what, Exception cause) {
+    void fail(String what, String key, Exception cause) {
+        String shown = Escapes.visible(UploadPath.withoutName(key));
         if (failures++ == 0) {
-            firstFailure = what + ": " + cause.getMessage();
+            firstFailure = what + " (" + shown + "): "
+                    + String.valueOf(cause.getMessage()).replace(key, shown);
         }
     }
 
@@ -62,6 +66,7 @@ final class SweepTally {
                 ? "the next sweep tries " + failures + " failed files again. The first could not be " + firstFailure
                 : problem;
         Duration duration = ended.isAfter(began) ? Duration.between(began, ended) : Duration.ZERO;
-        return new SweepReport(began, duration, counts, keys, Excerpt.of(text, LONGEST_PROBLEM));
+        return new SweepReport(
+                began, duration, counts, keys, Excerpt.of(UploadPath.withoutName(text), LONGEST_PROBLEM));
     }
 }

@@ -80,7 +80,7 @@ final class SweepTurns {
 
     private SweepReport sweep(Sweep.Kind kind, Sweep.Claim claim, Instant now)
             throws KeplerException, InterruptedException {
-        Optional<UploadPath> other = kind.looksAtFiles() ? overlappingPath(now) : Optional.empty();
+        Optional<UploadPath> other = kind == Sweep.Kind.READING ? Optional.empty() : overlappingPath(now);
         return new Sweep(settings, clock, kind, claim, now).run(other.map(this::describeOverlap));
     }
 

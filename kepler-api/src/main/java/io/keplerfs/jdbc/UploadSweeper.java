@@ -192,6 +192,18 @@ public final class UploadSweeper implements AutoCloseable {
         public boolean awaitReturn(String key, Duration timeout) throws KeplerException, InterruptedException {
             return schedule.awaitReturn(key, timeout, wakeUps::release);
         }
+
+        @Override
+        public SweptPath.Erasure orderErasure(String keyOrFolder) throws KeplerException {
+            SweptPath.Erasure order = schedule.orderErasure(keyOrFolder);
+            return isCommit -> {
+                try {
+                    order.end(isCommit);
+                } finally {
+                    wakeUps.release();
+                }
+            };
+        }
     }
 
     /**
@@ -267,6 +279,27 @@ public final class UploadSweeper implements AutoCloseable {
         return await(Sweep.Kind.CONFIRMED);
     }
 
+    /**
+     * Reads the keys, and erases each file there that no row names, with all its versions, from the bucket and from the trash. <b>That
+     * cannot be undone, and it includes unclaimed files.</b> Call it after the transaction that deletes the rows has committed. The order is
+     * stored first, so a later sweep completes it after a failure or a crash. It spares what is written after the call, and waits while a
+     * sweep would doubt the keys. It also works without {@link #start}.
+     *
+     * <p>A file that is younger than {@link #withAfter after} may still get its row. It moves to the trash now, and a started sweeper or a
+     * later sweep erases it once it has been there for {@code after}.
+     *
+     * @param keyOrFolder a key, or a folder such as {@code documents/42/}, whose closing slash may be left out
+     * @return what has happened. The erasure is complete if there is no {@linkplain SweepReport#problem() problem} and no {@linkplain
+     *     SweepReport#openErasures() open erasure}
+     * @throws IllegalArgumentException if the argument is not below the path, or is the whole path, or if the query limits its rows
+     * @throws KeplerException if the order could not be stored, or the cluster does not let the work begin
+     */
+    public SweepReport erase(String keyOrFolder) throws KeplerException, InterruptedException {
+        requireAllRows();
+        schedule.orderErasure(keyOrFolder).end(/* isCommit= */ true);
+        return await(Sweep.Kind.ERASURE);
+    }
+
     /** Uses a new thread, because a data source may give the caller the connection of its open transaction. */
     private SweepReport await(Sweep.Kind kind) throws KeplerException, InterruptedException {
         FutureTask<SweepReport> sweep = new FutureTask<>(() -> schedule.sweepNow(kind));
@@ -298,7 +331,8 @@ public final class UploadSweeper implements AutoCloseable {
     }
 
     /**
-     * Returns the last sweep of any instance, as this one has read it within the last 15 s. Does no I/O. Empty before the first sweep. If
+     * Returns the last sweep of any instance, as this one has read it within the last 15 s. Does no I/O. Empty before the first sweep. Its
+     * {@linkplain SweepReport#openErasures() open erasures} also count those that were ordered since, at once if through this instance. If
      * the cluster keeps this instance from sweeping, the report has only that problem.
      */
     public Optional<SweepReport> lastSweep() {

@@ -20,13 +20,11 @@ import io.keplerfs.PutOptions;
 import io.keplerfs.Waiting;
 import io.keplerfs.inner.Trait;
 import io.keplerfs.inner.UploadPath;
-import io.keplerfs.text.Escapes;
 import io.keplerfs.text.S3Notes;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
-import java.util.function.BiConsumer;
 import java.util.function.Function;
 
 /**
@@ -50,14 +48,18 @@ final class UploadTrash {
     private static final String IGNORES_GRANTS =
             "<OwnershipControls><Rule><ObjectOwnership>BucketOwnerEnforced</ObjectOwnership></Rule></OwnershipControls>";
 
+    /** Learns what could not be done to a file, and why. */
+    interface Failures {
+        void add(String action, String key, Exception cause);
+    }
+
     private static final String MOVED = "moved to the trash";
 
     final Bucket files;
     final Bucket trash;
-    private final BiConsumer<String, Exception> failures;
+    private final Failures failures;
 
-    /** @param failures gets what could not be done to a file, and why */
-    UploadTrash(KeplerCluster cluster, UploadPath path, BiConsumer<String, Exception> failures) {
+    UploadTrash(KeplerCluster cluster, UploadPath path, Failures failures) {
         this.files = cluster.bucket(path.bucket());
         this.trash = cluster.bucket(path.trash());
         this.failures = failures;
@@ -239,7 +241,7 @@ final class UploadTrash {
     }
 
     private void fail(String action, FileInfo file, KeplerException cause) {
-        failures.accept(action + " (" + Escapes.visible(file.key()) + ")", cause);
+        failures.add(action, file.key(), cause);
     }
 
     private List<FileInfo> succeeded(List<FileInfo> batch, List<Optional<KeplerException>> outcomes, String action) {

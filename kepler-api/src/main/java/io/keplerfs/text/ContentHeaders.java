@@ -15,6 +15,9 @@ public final class ContentHeaders {
     public static final String DISPOSITION = "Content-Disposition";
     public static final String CACHE_CONTROL = "Cache-Control";
 
+    /** This metadata has the name that the user has given an upload. */
+    public static final String FILE_NAME = "kepler-filename";
+
     private static final List<String> NAMES = List.of(ENCODING, DISPOSITION, "Content-Language", CACHE_CONTROL);
 
     /** A longer value is left out. Proxies allow as little as 4 KiB for all headers of a response. */
@@ -34,6 +37,11 @@ public final class ContentHeaders {
     }
 
     private ContentHeaders() {}
+
+    /** The name for a download: that of the upload, or else the last segment of the key. */
+    public static String fileName(String key, Map<String, String> metadata) {
+        return metadata.getOrDefault(FILE_NAME, key.substring(key.lastIndexOf('/') + 1));
+    }
 
     /** The headers in the notes of a file, by name. */
     public static Map<String, String> inNotes(Map<String, String> notes) {

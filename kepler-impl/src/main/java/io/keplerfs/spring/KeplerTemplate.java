@@ -14,16 +14,21 @@ import io.keplerfs.admin.AccessKeys;
 import io.keplerfs.admin.ClusterAdmin;
 import io.keplerfs.base.wire.FileNames;
 import io.keplerfs.inner.SweptPath;
+import io.keplerfs.inner.UploadPath;
+import io.keplerfs.text.ContentHeaders;
 import io.keplerfs.text.Escapes;
+import io.keplerfs.values.ContentTypes;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
 import java.net.URI;
 import java.time.Duration;
 import java.util.List;
+import java.util.Locale;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.UUID;
+import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -35,7 +40,7 @@ import org.springframework.util.ClassUtils;
 import org.springframework.web.multipart.MultipartFile;
 
 /**
- * Stores uploads and serves them. Thread-safe.
+ * Stores uploads, serves them and erases them. Thread-safe.
  *
  * <p>Call {@link #store} in the transaction that writes the row with the file's key, and set {@code kepler.uploads}. Then the rows decide
  * which files stay, and the application deletes none. See
@@ -47,8 +52,8 @@ import org.springframework.web.multipart.MultipartFile;
  * <p>Its calls block. In WebFlux, make them on a scheduler for blocking work.
  */
 public class KeplerTemplate {
-    /** With the UUID and a prefix of up to 68 bytes, a key then fits JPA's default column of 255 characters. */
-    private static final int MAX_NAME_BYTES_IN_KEY = 150;
+    /** An ending counts only if it names a known type, because any other may be a part of a person's name. */
+    private static final Pattern ENDING = Pattern.compile("\\.[A-Za-z0-9]{1,12}\\z");
 
     /** Common file systems allow no longer name. */
     private static final int MAX_DOWNLOAD_NAME_BYTES = 255;
@@ -96,9 +101,10 @@ public class KeplerTemplate {
      * Stores a stream under a new key, and never replaces a file. On return, the file is durable and can be read. If the thread is in a
      * transaction that then rolls back, the file stays. Below a path of {@code kepler.uploads}, a sweep then removes it unless a row names it.
      *
-     * @param prefix the start of the key, such as {@code "invoices/"}, or empty. A random UUID follows it
-     * @param name any text, which ends the key after a hyphen unless it is null or blank. Slashes, backslashes, control characters and
-     *     what XML cannot carry become underscores, and a name of more than 150 bytes loses its middle
+     * @param prefix the start of the key, such as {@code "invoices/"}, or empty. A random UUID follows it, and the ending of the name if that
+     *     stands for a known type
+     * @param name any text, which becomes the metadata {@code kepler-filename} unless it is null or blank. Slashes, backslashes, control
+     *     characters and what XML cannot carry become underscores, and a name of more than 255 bytes loses its middle
      * @param contentType if it is null, malformed or {@code application/octet-stream}, the ending of the name decides
      * @param content is read to its end and not closed
      * @return the new file. Write its {@linkplain FileInfo#key() key} into your row
@@ -106,12 +112,15 @@ public class KeplerTemplate {
      */
     public FileInfo storeStream(
             Bucket bucket, String prefix, @Nullable String name, @Nullable String contentType, InputStream content) {
-        String ending = name == null || name.isBlank() ? "" : "-" + FileNames.sanitize(name, MAX_NAME_BYTES_IN_KEY);
+        String ending = name == null ? "" : harmlessEnding(name);
         String key = Objects.requireNonNull(prefix, "prefix") + UUID.randomUUID() + ending;
         // The UUID makes the key new. With ifAbsent, the put would take up to two more round trips.
         PutOptions options = contentType != null && isInformative(contentType)
                 ? PutOptions.defaults().withContentType(contentType.strip())
-                : PutOptions.defaults().withContentTypeOf(ending);
+                : PutOptions.defaults().withContentTypeOf("file" + ending);
+        if (name != null && !name.isBlank()) {
+            options = options.withMetadata(ContentHeaders.FILE_NAME, FileNames.sanitize(name, MAX_DOWNLOAD_NAME_BYTES));
+        }
         try {
             FileInfo stored = bucket.put(key, content, options);
             tellSweeper(bucket, stored.key());
@@ -122,6 +131,13 @@ public class KeplerTemplate {
             }
             throw new UncheckedIOException(failure);
         }
+    }
+
+    private static String harmlessEnding(String name) {
+        Matcher ending = ENDING.matcher(name);
+        return ending.find() && ContentTypes.of("file" + ending.group()).isPresent()
+                ? ending.group().toLowerCase(Locale.ROOT)
+                : "";
     }
 
     private static boolean isInformative(String contentType) {
@@ -165,6 +181,47 @@ public class KeplerTemplate {
         }
     }
 
+    /**
+     * Erases each file there that no row names, with all its versions, from the bucket and from the trash. <b>That cannot be undone.</b>
+     * Call it in the transaction that deletes the rows, or after their commit. It only stores the order. Once the transaction has committed,
+     * the sweeper reads the keys and acts, as {@link io.keplerfs.jdbc.UploadSweeper#erase} describes. A rollback withdraws the order. If
+     * the outcome is unknown, the order deletes nothing, and is {@linkplain io.keplerfs.jdbc.SweepReport#unconfirmedErasures reported}.
+     *
+     * @param keyOrFolder a key, or a folder such as {@code documents/42/}, whose closing slash may be left out
+     * @throws UncheckedIOException around a {@link KeplerException}, if the order could not be stored
+     * @throws IllegalStateException if it is below no path of {@code kepler.uploads}, or of a running sweeper
+     * @throws IllegalArgumentException if it is a whole such path
+     */
+    public void erase(Bucket bucket, String keyOrFolder) {
+        SweptPath.Listener sweeper = sweeperOf(bucket, keyOrFolder)
+                .orElseThrow(
+                        () -> new IllegalStateException(
+                                "cannot erase " + bucket.name() + "/"
+                                        + Escapes.visible(UploadPath.withoutName(keyOrFolder))
+                                        + ", because no query says which of its files are in use. Add its folder to kepler.uploads, or call Bucket.delete"));
+        try {
+            SweptPath.Erasure order = sweeper.orderErasure(keyOrFolder);
+            if (isInTransaction()) {
+                TransactionFiles.current(KeplerTemplate::addToLedger).hasOrdered(isCommit -> end(order, isCommit));
+            } else {
+                order.end(/* isCommit= */ true);
+            }
+        } catch (KeplerException failure) {
+            throw new UncheckedIOException(failure);
+        }
+    }
+
+    /** The transaction has ended already, so a failure is only logged. */
+    private static void end(SweptPath.Erasure order, boolean isCommit) {
+        try {
+            order.end(isCommit);
+        } catch (KeplerException | IllegalStateException failure) {
+            log.warn(
+                    "an erasure stays open until the sweeper can note how its transaction has ended: {}",
+                    failure.toString());
+        }
+    }
+
     /** The rows have changed already, so a failure is only logged. */
     private static void addToLedger(SweptPath.Listener sweeper, List<String> keys) {
         try {
@@ -173,7 +230,7 @@ public class KeplerTemplate {
             log.warn(
                     "{} files, such as {}, may stay as unclaimed, because their ledger could not be written: {}",
                     keys.size(),
-                    Escapes.visible(keys.get(0)),
+                    Escapes.visible(UploadPath.withoutName(keys.get(0))),
                     failure.toString());
         }
     }
@@ -217,14 +274,15 @@ public class KeplerTemplate {
      * As {@link #respond(Bucket, String, RequestEntity)}, but a browser saves the file instead of showing it.
      *
      * @param downloadName any text. Slashes, backslashes and control characters become underscores, and a name of more than 255 bytes loses
-     *     its middle. If it is null or blank, the last segment of the key is the name
+     *     its middle. If it is null or blank, the name is that of the upload, or else the last segment of the key
      */
     public ResponseEntity<Resource> respond(
             Bucket bucket, String key, RequestEntity<?> request, @Nullable String downloadName) throws KeplerException {
-        String name =
-                downloadName == null || downloadName.isBlank() ? key.substring(key.lastIndexOf('/') + 1) : downloadName;
-        String disposition = FileNames.attachment(name, MAX_DOWNLOAD_NAME_BYTES);
-        return new FileResponse(snapshot(bucket, key), request, disposition).build();
+        FileSnapshot file = snapshot(bucket, key);
+        String name = downloadName == null || downloadName.isBlank()
+                ? ContentHeaders.fileName(key, file.info().metadata())
+                : downloadName;
+        return new FileResponse(file, request, FileNames.attachment(name, MAX_DOWNLOAD_NAME_BYTES)).build();
     }
 
     private FileSnapshot snapshot(Bucket bucket, String key) throws KeplerException {

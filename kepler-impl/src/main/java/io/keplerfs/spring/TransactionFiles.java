@@ -2,10 +2,12 @@ package io.keplerfs.spring;
 
 import io.keplerfs.inner.SweptPath;
 import java.util.ArrayList;
+import java.util.IdentityHashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.function.BiConsumer;
+import java.util.function.Consumer;
 import org.springframework.transaction.support.TransactionSynchronization;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 
@@ -16,6 +18,11 @@ import org.springframework.transaction.support.TransactionSynchronizationManager
 final class TransactionFiles implements TransactionSynchronization {
     private final Map<SweptPath.Listener, List<String>> stored = new LinkedHashMap<>();
     private final Map<SweptPath.Listener, List<String>> givenUp = new LinkedHashMap<>();
+
+    /** Each learns whether its transaction has committed. */
+    private final List<Consumer<Boolean>> erasures = new ArrayList<>();
+
+    private final Map<Object, Integer> erasuresBeforeSavepoint = new IdentityHashMap<>();
     private final BiConsumer<SweptPath.Listener, List<String>> addToLedger;
 
     private TransactionFiles(BiConsumer<SweptPath.Listener, List<String>> addToLedger) {
@@ -48,9 +55,30 @@ final class TransactionFiles implements TransactionSynchronization {
         givenUp.computeIfAbsent(sweeper, first -> new ArrayList<>()).add(key);
     }
 
+    void hasOrdered(Consumer<Boolean> erasure) {
+        erasures.add(erasure);
+    }
+
+    @Override
+    public void savepoint(Object savepoint) {
+        erasuresBeforeSavepoint.put(savepoint, erasures.size());
+    }
+
+    /** A savepoint that this object does not know is older than it. */
+    @Override
+    public void savepointRollback(Object savepoint) {
+        int kept = erasuresBeforeSavepoint.getOrDefault(savepoint, 0);
+        while (erasures.size() > kept) {
+            erasures.remove(kept).accept(false);
+        }
+    }
+
     /** Unlike {@code afterCommit}, this also runs if an earlier callback has thrown. */
     @Override
     public void afterCompletion(int status) {
+        if (status != STATUS_UNKNOWN) {
+            erasures.forEach(erasure -> erasure.accept(status == STATUS_COMMITTED));
+        }
         stored.keySet().forEach(SweptPath.Listener::requestReading);
         if (status == STATUS_COMMITTED) {
             givenUp.forEach(addToLedger);

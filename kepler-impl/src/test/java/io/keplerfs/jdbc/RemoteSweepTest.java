@@ -242,6 +242,20 @@ class RemoteSweepTest {
     }
 
     @Test
+    void theFewestRightsSufficeToErase() throws Exception {
+        cluster.changeBucket(files.name(), now -> now.withVersioning(BucketSettings.Versioning.ON));
+        files.put("docs/4/a", TEXT);
+        UploadSweeper sweeper = sweeper(Caller.FEWEST_RIGHTS);
+        moveToTrash(sweeper, "docs/4/a");
+
+        assertThat(sweeper.erase("docs/4/").problem()).isEmpty();
+        await().until(() -> sweeper.sweep().openErasures() == 0);
+
+        assertThat(files.versions().list("docs/4/")).isEmpty();
+        assertThat(keysOf(trash)).isEmpty();
+    }
+
+    @Test
     void aKeyThatLacksARightForTheTrashIsToldSoAndChangesNothing() throws Exception {
         files.put("docs/unused", TEXT);
         awaitUnused("docs/unused");

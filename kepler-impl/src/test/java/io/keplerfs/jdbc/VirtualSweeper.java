@@ -2,6 +2,7 @@ package io.keplerfs.jdbc;
 
 import io.keplerfs.KeplerCluster;
 import io.keplerfs.KeplerException;
+import io.keplerfs.inner.SweptPath;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Collection;
@@ -27,8 +28,10 @@ public final class VirtualSweeper {
             Duration keep,
             Supplier<Instant> now,
             Consumer<Duration> pause) {
-        SweepSettings usual = new SweepSettings(cluster, path, keys::forEach, query);
-        schedule = new SweepSchedule(usual.withAfter(after).withKeep(keep), new SweepClock() {
+        SweepSettings settings = new SweepSettings(cluster, path, keys::forEach, query)
+                .withAfter(after)
+                .withKeep(keep);
+        schedule = new SweepSchedule(settings, new SweepClock() {
             @Override
             public Instant now() {
                 return now.get();
@@ -56,6 +59,15 @@ public final class VirtualSweeper {
 
     public boolean awaitReturn(String key, Duration timeout) throws KeplerException, InterruptedException {
         return schedule.awaitReturn(key, timeout, () -> {});
+    }
+
+    public SweptPath.Erasure orderErasure(String keyOrFolder) throws KeplerException {
+        return schedule.orderErasure(keyOrFolder);
+    }
+
+    public SweepReport erase(String keyOrFolder) throws KeplerException, InterruptedException {
+        orderErasure(keyOrFolder).end(/* isCommit= */ true);
+        return schedule.sweepNow(Sweep.Kind.ERASURE);
     }
 
     public void miss(String key) {

@@ -244,7 +244,7 @@ class FilesFollowRowsIT {
         return String.join(
                 " ",
                 keys.stream()
-                        .map(key -> key.substring(key.lastIndexOf('-') + 1))
+                        .map(key -> key.substring(0, key.indexOf('/')))
                         .sorted()
                         .toList());
     }
@@ -269,7 +269,7 @@ class FilesFollowRowsIT {
     }
 
     private static String store(Bucket bucket, String name) {
-        return kepler.store(bucket, "", new MockMultipartFile("file", name, null, new byte[3]))
+        return kepler.store(bucket, name + "/", new MockMultipartFile("file", name, null, new byte[3]))
                 .key();
     }
 
@@ -541,8 +541,9 @@ class FilesFollowRowsIT {
     @Test
     void everyKeyFitsTheDefaultColumn() throws IOException {
         use(Access.JPA);
-        MockMultipartFile file = new MockMultipartFile("file", "\0\ud800" + "x".repeat(5000), null, new byte[1]);
-        transaction(status -> insert(kepler.store(files, "p".repeat(68), file).key(), "long"));
+        MockMultipartFile file =
+                new MockMultipartFile("file", "\0\ud800" + "x".repeat(5000) + ".pdf", null, new byte[1]);
+        transaction(status -> insert(kepler.store(files, "p".repeat(215), file).key(), "long"));
         assertThat(rows()).anyMatch(key -> key.length() == 255);
     }
 }

@@ -23,6 +23,7 @@ import java.net.URI;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -87,11 +88,15 @@ class StoredUploadsTest {
     /** Others have sent names in a wrong charset (paulcwarren/spring-content#1583), or with control characters (spring-framework#35034). */
     @ParameterizedTest(name = "{1}")
     @MethodSource("names")
-    void aNameStaysTextInKeysAndHeaders(String name, String safe) throws IOException {
+    void aNameStaysOutOfTheKeyAndIsTextInHeaders(String name, String safe) throws IOException {
         for (Bucket bucket : List.of(files, remote.bucket("files"))) {
             String key = kepler.store(bucket, "in/", new MockMultipartFile("file", name, null, new byte[2]))
                     .key();
-            assertThat(key).matches("in/[0-9a-f-]{37}\\Q" + safe + "\\E");
+            assertThat(key).matches("in/[0-9a-f-]{36}(\\.[a-z]{3})?");
+            assertThat(bucket.find(key).orElseThrow().metadata()).containsExactly(Map.entry("kepler-filename", safe));
+            assertThat(disposition(bucket, key, GET, null)).isEqualTo(disposition(bucket, key, GET, name));
+            String inline = kepler.respond(bucket, key, GET).getHeaders().getFirst("Content-Disposition");
+            assertThat(ContentDisposition.parse(inline).getFilename()).isEqualTo(safe);
             assertThat(files.get(key)).hasSize(2);
             String header = disposition(bucket, key, GET, name);
             assertThat(header).matches("attachment; filename=\"[\\w .()+-]+\"; filename\\*=UTF-8''[\\w.%~-]+");
@@ -109,9 +114,18 @@ class StoredUploadsTest {
         String name = "😀".repeat(3000) + ".pdf";
         String key = kepler.storeStream(files, "", name, null, InputStream.nullInputStream())
                 .key();
-        assertThat(key).endsWith("-" + "😀".repeat(36) + ".pdf");
-        assertThat(ContentDisposition.parse(disposition(files, key, GET, name)).getFilename())
+        assertThat(key).hasSize(40).endsWith(".pdf");
+        assertThat(ContentDisposition.parse(disposition(files, key, GET, null)).getFilename())
                 .isEqualTo("😀".repeat(62) + ".pdf");
+    }
+
+    @ParameterizedTest
+    @CsvSource({"scan.PDF, .pdf", "ann.smith, ''", "ann, ''"})
+    void onlyTheEndingOfAKnownTypeIsInTheKey(String name, String ending) {
+        assertThat(kepler.storeStream(files, "", name, null, InputStream.nullInputStream())
+                        .key()
+                        .substring(36))
+                .isEqualTo(ending);
     }
 
     @Test

@@ -183,7 +183,10 @@ class SweptRowsIT {
     }
 
     private String store(String name) {
-        return kepler.store(files, "pets/", new MockMultipartFile("file", name, "image/png", name.getBytes(UTF_8)))
+        return kepler.store(
+                        files,
+                        "pets/" + name + "/",
+                        new MockMultipartFile("file", name, "image/png", name.getBytes(UTF_8)))
                 .key();
     }
 
@@ -211,7 +214,7 @@ class SweptRowsIT {
     }
 
     private static String nameIn(String key) {
-        return key.substring(key.lastIndexOf('-') + 1);
+        return key.substring(key.indexOf('/') + 1, key.lastIndexOf('/'));
     }
 
     private void awaitTrashed(String name) {

@@ -124,6 +124,40 @@ class UploadsPropertyTest {
 
     @Test
     @Tag("long")
+    void anErasureNeedsTheCommitOfItsTransactionAndOfItsSavepoint() {
+        TransactionTemplate nested = new TransactionTemplate(transaction.getTransactionManager());
+        nested.setPropagationBehavior(TransactionDefinition.PROPAGATION_NESTED);
+        application().withPropertyValues(DOCUMENTS + "after=1s").run(context -> {
+            KeplerTemplate kepler = context.getBean(KeplerTemplate.class);
+            Bucket files = kepler.bucket("files");
+            String named = store(kepler, "documents/3/");
+            sql.update("INSERT INTO document VALUES (?)", named);
+            List<String> ofOtherTable = List.of(
+                    store(kepler, "documents/1/"), store(kepler, "documents/2/"), store(kepler, "documents/3/"));
+
+            transaction.executeWithoutResult(status -> {
+                kepler.erase(files, "documents/1/");
+                status.setRollbackOnly();
+            });
+            transaction.executeWithoutResult(status -> {
+                kepler.erase(files, "documents/3/");
+                nested.executeWithoutResult(savepoint -> {
+                    kepler.erase(files, "documents/2/");
+                    savepoint.setRollbackOnly();
+                });
+            });
+
+            UploadSweeper sweeper = context.getBean(UploadSweeper.class);
+            await().until(() -> sweeper.sweep().openErasures() == 0);
+            assertThat(files.stream("").map(file -> file.key()))
+                    .containsExactly(ofOtherTable.get(0), ofOtherTable.get(1), named);
+            assertThat(kepler.bucket("kepler-trash.files").list("documents/")).isEmpty();
+            assertThatThrownBy(() -> kepler.erase(files, "other/1/")).hasMessageContaining("kepler.uploads");
+        });
+    }
+
+    @Test
+    @Tag("long")
     void aDownloadBringsTheFileOfAReturnedRowBack() {
         // A sweeper with a short age moves the file, so that no regular sweep of the application can bring it back.
         application().run(context -> {

@@ -47,6 +47,9 @@ public record SweepAnswers(Map<String, UploadSweeper> sweepers) {
             fields.put("deletedKeys", report.deletedKeys());
             fields.put("missingKeys", report.missingKeys());
             fields.put("askedForKeys", report.askedForKeys());
+            fields.put("erasedKeys", report.erasedKeys());
+            fields.put("heldKeys", report.heldKeys());
+            fields.put("unconfirmedErasures", report.unconfirmedErasures());
             answer.put(entry.getKey(), fields);
         }
         return answer;
@@ -82,6 +85,9 @@ public record SweepAnswers(Map<String, UploadSweeper> sweepers) {
         fields.put("deleted", report.deleted());
         fields.put("missing", report.missing());
         fields.put("askedFor", report.askedFor());
+        fields.put("erased", report.erased());
+        fields.put("held", report.held());
+        fields.put("openErasures", report.openErasures());
         fields.put("trashFiles", report.trashFiles());
         fields.put("trashBytes", report.trashBytes());
         return fields;

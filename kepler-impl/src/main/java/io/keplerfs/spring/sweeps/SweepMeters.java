@@ -34,6 +34,7 @@ public record SweepMeters(ObjectProvider<UploadSweeper> sweepers) implements Met
             new Figure("deleted", "Files that the last sweep has deleted for good", SweepReport::deleted),
             new Figure("missing", "Keys of rows without a file", SweepReport::missing),
             new Figure("asked.for", "Files in the trash that downloads still ask for", SweepReport::askedFor),
+            new Figure("open.erasures", "Erasures that are not complete", SweepReport::openErasures),
             new Figure("trash.files", "Files in the trash", SweepReport::trashFiles),
             new Figure("trash.bytes", "Size of the files in the trash", SweepReport::trashBytes));
 

@@ -43,6 +43,9 @@ final class ShopDatabase {
     /** The keys of a second table, whose rows never return. */
     final Set<String> invoices = new TreeSet<>();
 
+    /** The keys of a third table, which every query has. Each is in the folder of its owner, who may demand its erasure. */
+    final Set<String> owned = new TreeSet<>();
+
     final List<Map<Integer, List<String>>> backups = new ArrayList<>();
     Query query = Query.RIGHT;
     List<String> hidden = List.of();
@@ -51,6 +54,7 @@ final class ShopDatabase {
         Set<String> keys = new TreeSet<>(archive);
         rows.values().forEach(keys::addAll);
         keys.addAll(invoices);
+        keys.addAll(owned);
         return keys;
     }
 

@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.time.Duration.ofMinutes;
 import static java.time.Duration.ofSeconds;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.keplerfs.Bucket;
 import io.keplerfs.BucketInfo;
@@ -13,8 +14,11 @@ import io.keplerfs.Durability;
 import io.keplerfs.FileInfo;
 import io.keplerfs.Hold;
 import io.keplerfs.KeplerCluster;
+import io.keplerfs.ListOptions;
 import io.keplerfs.Notes;
 import io.keplerfs.PutOptions;
+import io.keplerfs.UnavailableException;
+import io.keplerfs.inner.SweptPath;
 import io.keplerfs.inner.UploadPath;
 import io.keplerfs.jdbc.SweepReport;
 import io.keplerfs.jdbc.VirtualSweeper;
@@ -38,6 +42,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Scripts single cases of the sweep in virtual time: its table, its guards, its schedule and its races. */
 @Tag("long")
@@ -71,7 +76,11 @@ class SweepStoriesTest {
         cluster = world.threads.carried(node.cluster(), (target, method, arguments) -> {
             SimThreads.Work<?> hook = before.remove(method.getName());
             if (hook != null) {
-                hook.run();
+                try {
+                    hook.run();
+                } catch (UnavailableException lost) {
+                    return CompletableFuture.failedFuture(lost);
+                }
             }
             return world.threads.ended((CompletableFuture<?>) method.invoke(target, arguments));
         });
@@ -402,6 +411,266 @@ class SweepStoriesTest {
 
         assertThat(in(trash)).containsExactly("unused");
         assertThat(call(() -> trash.exists(state))).isTrue();
+    }
+
+    private List<String> versionsIn(Bucket bucket) {
+        return call(() -> bucket.versions().listPage(ListOptions.prefix("documents/"), Optional.empty()))
+                .versions()
+                .stream()
+                .map(version -> version.file().key().substring("documents/".length()))
+                .toList();
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void anErasureTakesEveryVersionOfTheFilesInItsFolderThatNoRowNames(boolean keepsVersions) {
+        if (keepsVersions) {
+            call(() -> cluster.changeBucket("files", now -> now.withVersioning(BucketSettings.Versioning.ON)));
+        }
+        store("4/unclaimed", "4/needed", "42/other", "4/photo", "4/photo");
+        abandon("4/former");
+        name("4/needed", "4/photo", "42/other");
+        world.pass(AFTER.plusSeconds(1));
+        call(sweeper::sweep);
+        assertThat(in(trash)).containsExactly("4/former");
+        name("4/needed");
+        world.pass(AFTER.plusSeconds(1));
+
+        SweepReport report = call(() -> sweeper.erase("documents/4/"));
+
+        assertThat(report.erasedKeys())
+                .containsExactly("documents/4/former", "documents/4/photo", "documents/4/unclaimed");
+        assertThat(report.openErasures()).isZero();
+        assertThat(versionsIn(files)).containsExactly("4/needed", "42/other");
+        assertThat(versionsIn(trash)).isEmpty();
+        name("42/other");
+        assertThat(call(sweeper::sweep).erased()).as("the order is closed").isZero();
+    }
+
+    /** Stores files with rows, and lets them get old. The row of "other" keeps the sweep from doubting its keys. */
+    private void oldRows(String... names) {
+        store("other");
+        store(names);
+        name(names);
+        rows.add("documents/other");
+        world.pass(AFTER.plusSeconds(1));
+        call(sweeper::sweep);
+    }
+
+    private void end(SweptPath.Erasure order, boolean isCommit) {
+        call(() -> {
+            order.end(isCommit);
+            return true;
+        });
+    }
+
+    private void keepVersionsAndHolds() {
+        call(() -> cluster.changeBucket(
+                "files", now -> now.withVersioning(BucketSettings.Versioning.ON).withHolds()));
+    }
+
+    @Test
+    void aTargetWithoutASlashIsTheKeyAndTheFolderOfThatName() {
+        oldRows("4", "4.png", "4/photo", "42/photo");
+        name("other");
+
+        assertThat(call(() -> sweeper.erase("documents/4")).erasedKeys())
+                .containsExactly("documents/4", "documents/4/photo");
+
+        assertThat(in(files)).containsExactly("4.png", "42/photo", "other");
+        assertThat(in(trash)).isEmpty();
+    }
+
+    @Test
+    void anUploadThatRacesWithAnErasureWaitsInTheTrashForItsRow() {
+        oldRows("4/reused");
+        name("other");
+        store("4/gets-none", "4/reused");
+        assertThat(call(() -> sweeper.erase("documents/4/")).openErasures()).isEqualTo(1);
+        assertThat(in(files)).containsExactly("other");
+        name("other", "4/reused");
+
+        running(sweeper);
+        world.pass(AFTER.plusSeconds(30));
+
+        assertThat(in(files)).containsExactly("4/reused", "other");
+        assertThat(in(trash)).isEmpty();
+        assertThat(sweeper.lastSweep().orElseThrow().openErasures()).isZero();
+    }
+
+    @Test
+    void anOpenOrderSparesLaterUploadsAndTheFilesThatHadRows() {
+        keepVersionsAndHolds();
+        oldRows("4/held", "4/kept");
+        call(() -> files.annotate(
+                "documents/4/held", Optional.empty(), notes -> notes.withHold(Hold.NONE.withLegal(true))));
+        name("other", "4/kept");
+        assertThat(call(() -> sweeper.erase("documents/4/")).heldKeys()).containsExactly("documents/4/held");
+        world.pass(ofSeconds(1));
+        store("4/of-another-table");
+        abandon("4/later");
+        name("other");
+
+        for (int sweeps = 0; sweeps < 2; sweeps++) {
+            world.pass(AFTER.plusSeconds(1));
+            assertThat(call(sweeper::sweep).openErasures()).isEqualTo(1);
+        }
+
+        assertThat(in(files)).containsExactly("4/held", "4/of-another-table", "other");
+        assertThat(in(trash)).containsExactly("4/kept", "4/later");
+    }
+
+    @Test
+    void aRollbackWithdrawsTheOrder() {
+        store("4/of-another-table");
+        abandon("4/former");
+        oldRows();
+
+        end(call(() -> sweeper.orderErasure("documents/4/")), /* isCommit= */ false);
+
+        assertThat(call(sweeper::sweep).openErasures()).isZero();
+        assertThat(in(files)).containsExactly("4/of-another-table", "other");
+        assertThat(in(trash)).containsExactly("4/former");
+    }
+
+    @Test
+    void anOrderWithoutANotedCommitErasesNothingAndIsReportedUntilItIsRepeated() {
+        store("4/of-another-table");
+        oldRows("4/photo", "5/photo");
+        call(() -> newSweeper(PATH).orderErasure("documents/4/"));
+        call(() -> newSweeper(PATH).orderErasure("documents/5/"));
+        name("other", "5/photo");
+        world.pass(AFTER.plusSeconds(1));
+
+        SweepReport report = call(sweeper::sweep);
+
+        assertThat(report.unconfirmedErasures()).containsExactly("documents/4/");
+        assertThat(report.openErasures()).isEqualTo(1);
+        assertThat(in(files)).containsExactly("4/of-another-table", "5/photo", "other");
+        assertThat(in(trash)).containsExactly("4/photo");
+        world.pass(AFTER.plusSeconds(1));
+        assertThat(call(() -> sweeper.erase("documents/4/")).openErasures()).isZero();
+        assertThat(in(files)).containsExactly("5/photo", "other");
+        assertThat(in(trash)).isEmpty();
+    }
+
+    @Test
+    void aCommittedOrderCountsAtOnceAndOutlastsAFailedQueryAndACrash() {
+        oldRows("4/photo");
+        name("other");
+        end(call(() -> sweeper.orderErasure("documents/4/")), /* isCommit= */ true);
+        assertThat(sweeper.lastSweep().orElseThrow().openErasures()).isEqualTo(1);
+        isDatabaseDown = true;
+        assertThat(call(sweeper::sweep).openErasures()).isEqualTo(1);
+        isDatabaseDown = false;
+
+        running(newSweeper(PATH));
+        world.pass(ofSeconds(5));
+
+        assertThat(in(files)).containsExactly("other");
+        assertThat(in(trash)).isEmpty();
+    }
+
+    @Test
+    void aCommitThatTheClusterHasNotTakenIsNotedLaterAndKeepsItsTime() {
+        oldRows("4/photo");
+        name("other");
+        SweptPath.Erasure order = call(() -> sweeper.orderErasure("documents/4/"));
+        before.put("putAsync", () -> {
+            throw new UnavailableException("the test has lost a request");
+        });
+        assertThatThrownBy(() -> end(order, /* isCommit= */ true)).hasMessageContaining("lost a request");
+        world.pass(ofSeconds(1));
+        store("4/later");
+
+        running(sweeper);
+        world.pass(ofSeconds(5));
+
+        assertThat(in(files)).containsExactly("4/later", "other");
+        assertThat(in(trash)).isEmpty();
+    }
+
+    @Test
+    void anErasureWaitsWhileTheSweepDoubtsTheKeys() {
+        oldRows("4/photo");
+        name();
+
+        SweepReport report = call(() -> sweeper.erase("documents/4/"));
+
+        assertThat(report.problem().orElseThrow()).contains("no key in use");
+        assertThat(report.openErasures()).isEqualTo(1);
+        assertThat(in(files)).containsExactly("4/photo", "other");
+        assertThat(call(sweeper::confirm).erasedKeys()).containsExactly("documents/4/photo");
+    }
+
+    @Test
+    void theErasureOfTheOnlyOwnerIsNoReasonForDoubt() {
+        oldRows();
+        name();
+
+        assertThat(call(() -> sweeper.erase("documents/other")).erased()).isEqualTo(1);
+    }
+
+    @Test
+    void aFileThatAPassWithOlderKeysBringsBackIsErasedToo() {
+        abandon("4/photo");
+        oldRows();
+        name("other", "4/photo");
+        before.put("copyBatchAsync", () -> {
+            name("other");
+            newSweeper(PATH).orderErasure("documents/4/").end(/* isCommit= */ true);
+            world.threads.sleep(ofSeconds(1));
+            return true;
+        });
+        assertThat(call(sweeper::sweep).restored()).isEqualTo(1);
+        world.pass(AFTER.plusSeconds(1));
+
+        assertThat(call(sweeper::sweep).openErasures()).isZero();
+
+        assertThat(in(files)).containsExactly("other");
+        assertThat(in(trash)).isEmpty();
+    }
+
+    @Test
+    void nothingKeepsTheNameInAnEarlierKeyOfStoreAfterItsErasure() {
+        String name = "4/0b9e6f0c-7c55-4b0e-9d0e-0d6c3f6b1a11-ann smith.pdf";
+        oldRows(name);
+        name("other");
+        before.put("deleteBatchAsync", () -> {
+            throw new UnavailableException("the test has lost a request");
+        });
+        assertThat(call(() -> sweeper.erase("documents/" + name)).problem().orElseThrow())
+                .contains("0d6c3f6b1a11...): a bulk delete")
+                .doesNotContain("smith");
+
+        assertThat(call(sweeper::sweep).erased()).isEqualTo(1);
+
+        assertThat(call(() -> trash.stream("").toList()).toString()).doesNotContain("smith");
+    }
+
+    @Test
+    void theReportNamesWhatAHoldKeepsAndASweepErasesItAfterTheHold() {
+        keepVersionsAndHolds();
+        Instant until = Instant.ofEpochMilli(world.outside().wallMillis()).plus(KEEP);
+        Notes retained = Notes.NONE.withHold(new Hold(Hold.Mode.COMPLIANCE, until, false));
+        call(() ->
+                files.put("documents/4/held", new byte[1], PutOptions.defaults().withNotes(retained)));
+        call(() -> files.delete("documents/4/held"));
+
+        assertThat(call(() -> sweeper.erase("documents/4/")).heldKeys()).containsExactly("documents/4/held");
+        assertThat(in(files)).isEmpty();
+        world.pass(KEEP.plusSeconds(1));
+        assertThat(call(sweeper::dryRun).erased()).isEqualTo(1);
+        assertThat(versionsIn(files)).hasSize(2);
+
+        assertThat(call(sweeper::sweep).openErasures()).isZero();
+        assertThat(versionsIn(files)).isEmpty();
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"", "documents/", "documents", "other/4/", "files/documents/4/"})
+    void anErasureMustBeBelowThePath(String target) {
+        assertThatThrownBy(() -> sweeper.orderErasure(target)).hasMessageContaining("below files/documents/");
     }
 
     @Test

@@ -1,6 +1,7 @@
 package io.keplerfs.sim.uploads;
 
 import io.keplerfs.Bucket;
+import io.keplerfs.Copy;
 import io.keplerfs.Deletion;
 import io.keplerfs.IndeterminateException;
 import io.keplerfs.KeplerCluster;
@@ -171,6 +172,10 @@ final class SweepingInstance {
         }
         try {
             CompletableFuture<?> answer = sendWithFaults(target, method, arguments);
+            if (method.getName().equals("copyBatchAsync")
+                    && ((Bucket) target).name().equals(UploadsWorkload.BUCKET)) {
+                ((List<?>) arguments[0]).forEach(copy -> workload.hasReturned(((Copy) copy).key()));
+            }
             isDisturbed |= answer.handle((result, failure) ->
                             failure != null && !(Waiting.unwrap(failure) instanceof NotFoundException))
                     .join();

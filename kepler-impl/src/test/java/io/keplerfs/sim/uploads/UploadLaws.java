@@ -26,6 +26,7 @@ import java.util.function.BooleanSupplier;
  *   <li>No file that a row has named within {@code keep} is gone for good. A row that returns and goes again while its file is in the trash
  *       does not count, because no sweep may have seen it (docs/reference/known-limitations.md#l60).
  *   <li>No sweep touches a file outside its path, a held one, or one whose row has never changed.
+ *   <li>An erasure takes no file whose row exists or comes within {@code after}. {@link ErasureLaws} says which others it takes.
  *   <li>In the end each row has its file, with content, type and metadata. Every other file is gone, at the latest after a confirmation.
  *       {@link LedgerLaws} says which need none, and which must wait for it.
  * </ul>
@@ -43,6 +44,8 @@ final class UploadLaws {
         /** Whether a row has named it without a gap since a time at which it was safe. */
         boolean isInUse;
     }
+
+    final ErasureLaws erasures = new ErasureLaws();
 
     private final World world;
     private final ShopDatabase database;
@@ -84,6 +87,11 @@ final class UploadLaws {
         untouchable.put(file.key(), file.etag());
     }
 
+    /** The former file of this key has no row, and the new one has none yet. */
+    void isReplaced(String key) {
+        uploads.get(key).safeUntilNanos = 0;
+    }
+
     void mayGo(String key) {
         untouchable.remove(key);
     }
@@ -105,18 +113,21 @@ final class UploadLaws {
             Upload upload = uploads.get(key);
             if (named.contains(key) && live.containsKey(key) && !trash.containsKey(key)) {
                 upload.safeUntilNanos = Math.max(upload.safeUntilNanos, began + keepNanos);
-            } else if (!live.containsKey(key) && !trash.containsKey(key) && mustExist(upload)) {
-                require(isAnywhere(cluster, key) || !mustExist(upload), key + " is gone for good");
+            } else if (!live.containsKey(key) && !trash.containsKey(key) && mustExist(key)) {
+                require(isAnywhere(cluster, key) || !mustExist(key), key + " is gone for good");
             }
         }
         staying.keySet().retainAll(untouchable.keySet());
         staying.forEach((key, etag) -> require(
                 live.containsKey(key) && live.get(key).etag().equals(etag), key + " must not be touched, and was"));
+        Set<String> overlooked = erasures.overlooked(cluster);
+        require(overlooked.isEmpty(), "an erasure counts as complete, and has left " + overlooked);
         return true;
     }
 
-    private boolean mustExist(Upload upload) {
-        return upload.isInUse || now() < upload.safeUntilNanos;
+    private boolean mustExist(String key) {
+        Upload upload = uploads.get(key);
+        return upload.isInUse || (!erasures.mayTake(key) && now() < upload.safeUntilNanos);
     }
 
     /** A file may change places between two lookups. */
@@ -163,9 +174,13 @@ final class UploadLaws {
     }
 
     private static Map<String, FileInfo> list(Bucket bucket) throws KeplerException {
+        return list(bucket, "");
+    }
+
+    static Map<String, FileInfo> list(Bucket bucket, String prefix) throws KeplerException {
         Map<String, FileInfo> files = new TreeMap<>();
         try {
-            ListOptions all = ListOptions.prefix("");
+            ListOptions all = ListOptions.prefix(prefix);
             for (Optional<ListOptions> next = Optional.of(all); next.isPresent(); ) {
                 var page = bucket.listPage(next.get());
                 page.files().forEach(file -> files.put(file.key(), file));

@@ -34,6 +34,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
@@ -45,7 +46,7 @@ import org.springframework.transaction.support.TransactionTemplate;
 
 /**
  * Plays an application whose rows name files, while two instances sweep. It draws uploads, replacements, lost updates, cascades,
- * rollbacks, commits that Spring does not see, crashes, restores of the database, a second table, wrong queries, and releases with other
+ * rollbacks, commits that Spring does not see, crashes, restores of the database, a second table, erasures, wrong queries, and releases with other
  * queries that come and are rolled back. {@link UploadLaws} and {@link LedgerLaws} judge the files.
  */
 public final class UploadsWorkload implements Workload {
@@ -74,6 +75,12 @@ public final class UploadsWorkload implements Workload {
     private final List<CompletableFuture<?>> open = new ArrayList<>();
     private final Set<String> writtenAgain = new TreeSet<>();
     private final boolean hasDeploys;
+
+    /** In these runs, a query hides the keys of owners only when the sweep can doubt it. */
+    private final boolean hasErasures;
+
+    private final Set<String> erasedFolders = new TreeSet<>();
+    private final List<String> formerKeysOfOwners = new ArrayList<>();
     private Release release;
     private int numbers;
     private long archivedNanos;
@@ -122,6 +129,7 @@ public final class UploadsWorkload implements Workload {
         this.isExcused = isExcused;
         this.hasTrueClocks = hasTrueClocks;
         this.faultRate = world.anyOf(List.of(0, 6, 20));
+        this.hasErasures = world.oneIn(2) && hasTrueClocks;
         this.hasDeploys = !world.oneIn(3);
         this.release = world.anyOf(List.of(Release.values()));
         this.longestStallMillis = keep.toMillis() * 3 / 8;
@@ -177,7 +185,7 @@ public final class UploadsWorkload implements Workload {
             return CompletableFuture.completedFuture(true);
         }
         int id = world.random.nextInt(ROWS);
-        switch (world.random.nextInt(19)) {
+        switch (world.random.nextInt(hasErasures ? 31 : 19)) {
             case 0, 1 -> Stream.of(0, 1).forEach(column -> open.add(attempt(cluster -> replace(cluster, id, column))));
             case 2 -> change("cascade", () -> database.rows.keySet().removeIf(row -> row % 3 == id % 3));
             case 3 -> database.backups.add(new TreeMap<>(database.rows));
@@ -186,8 +194,16 @@ public final class UploadsWorkload implements Workload {
             case 6 -> open.add(attempt(cluster -> deleteRow(cluster, id)));
             case 7, 8 -> open.add(attempt(cluster -> download(cluster, id)));
             case 9 -> deploy();
-            case 10 -> open.add(attempt(this::addInvoice));
-            case 11 -> open.add(attempt(world.oneIn(2) ? this::addInvoice : this::deleteInvoice));
+            case 10 -> open.add(attempt(cluster -> addInvoice(cluster, "documents/")));
+            case 11 ->
+                open.add(attempt(world.oneIn(2) ? cluster -> addInvoice(cluster, "documents/") : this::deleteInvoice));
+            case 19, 20, 21, 22 -> open.add(attempt(cluster -> uploadForOwner(cluster, folderOf(id))));
+            case 23, 24 -> open.add(attempt(cluster -> addInvoice(cluster, folderOf(id))));
+            case 25, 26 -> deleteRowOfOwner();
+            case 27, 28, 29, 30 -> {
+                open.add(attempt(cluster -> uploadForOwner(cluster, folderOf(id))));
+                open.add(attempt(cluster -> erase(cluster, folderOf(id))));
+            }
             default -> open.add(attempt(cluster -> replace(cluster, id, world.random.nextInt(2))));
         }
         return attempt(laws::look);
@@ -252,11 +268,16 @@ public final class UploadsWorkload implements Workload {
     }
 
     /** Its transaction may also want the file of another invoice deleted, and roll back. */
-    private boolean addInvoice(KeplerCluster cluster) {
-        String key = "documents/invoice-" + numbers++;
+    private boolean addInvoice(KeplerCluster cluster, String folder) {
+        String key = folder + "invoice-" + numbers++;
         Request request = new Request(cluster);
         request.run(kepler -> {
-            laws.mustStay(request.store(kepler, key));
+            laws.erasures.isStoring(key);
+            FileInfo file = request.store(kepler, key);
+            if (laws.erasures.mayTake(key)) {
+                return; // Its owner is gone.
+            }
+            laws.mustStay(file);
             change("invoice", () -> database.invoices.add(key));
             new TransactionTemplate(new EmptyTransactions()).executeWithoutResult(status -> {
                 kepler.deleteAfterCommit(cluster.bucket(BUCKET), key);
@@ -278,6 +299,81 @@ public final class UploadsWorkload implements Workload {
         return true;
     }
 
+    private static String folderOf(int id) {
+        return "documents/owner-" + id % 2 + "/";
+    }
+
+    /** It may write a key again whose row has gone, as an application with keys of its own does. */
+    private boolean uploadForOwner(KeplerCluster cluster, String folder) {
+        Optional<String> former = formerKeysOfOwners.stream()
+                .filter(key -> key.startsWith(folder) && world.oneIn(2))
+                .reduce((older, newer) -> newer);
+        former.ifPresent(key -> {
+            formerKeysOfOwners.remove(key);
+            ledgers.isWrittenAgain(key);
+            laws.isReplaced(key);
+        });
+        String key = former.orElse(folder + numbers++);
+        long began = laws.now();
+        Request request = new Request(cluster);
+        request.run(kepler -> {
+            laws.erasures.isStoring(key);
+            request.store(kepler, key);
+            world.threads.sleep(world.upTo(world.oneIn(2) ? after.toMillis() * 3 / 4 : 500));
+            if (laws.now() - began < after.toNanos() * 4 / 5) {
+                laws.isSafeSince(key, began);
+                change("upload of an owner", () -> database.owned.add(key));
+            }
+        });
+        return true;
+    }
+
+    private void deleteRowOfOwner() {
+        if (!database.owned.isEmpty()) {
+            deleteRowsOfOwner("delete of an owner's row", List.of(world.anyOf(List.copyOf(database.owned))));
+        }
+    }
+
+    private void deleteRowsOfOwner(String event, List<String> keys) {
+        keys.stream().filter(database.owned::contains).forEach(formerKeysOfOwners::add);
+        keys.forEach(laws::mayGo);
+        laws.erasures.loseTheirRows(keys);
+        change(event, () -> Stream.of(database.owned, database.invoices).forEach(table -> keys.forEach(table::remove)));
+    }
+
+    /**
+     * The transaction may keep rows that every query returns. It may roll back, and the instance may die just before or after the commit.
+     */
+    private boolean erase(KeplerCluster cluster, String folder) {
+        Request request = new Request(cluster);
+        erasedFolders.add(folder);
+        world.threads.sleep(world.upTo(500));
+        request.run(kepler -> new TransactionTemplate(new EmptyTransactions()).executeWithoutResult(status -> {
+            long began = laws.now();
+            kepler.erase(cluster.bucket(BUCKET), world.oneIn(3) ? folder.substring(0, folder.length() - 1) : folder);
+            world.threads.sleep(world.upTo(world.oneIn(2) ? after.toMillis() * 3 / 4 : 500));
+            request.hasDied = world.oneIn(4);
+            if (world.oneIn(3) || laws.now() - began > after.toNanos() * 4 / 5) {
+                status.setRollbackOnly();
+                world.count(request.hasDied ? "crash before an erasure" : "rollback of an erasure");
+                return;
+            }
+            List<String> keys = database.keys().stream()
+                    .filter(key -> key.startsWith(folder) && (database.invoices.contains(key) || !world.oneIn(4)))
+                    .toList();
+            deleteRowsOfOwner(request.hasDied ? "erasure and crash" : "erasure", keys);
+            request.erasedKeys = keys;
+            if (!request.hasDied) {
+                laws.erasures.isCommitted(folder);
+            }
+        }));
+        return true;
+    }
+
+    void hasReturned(String key) {
+        laws.erasures.hasReturned(key);
+    }
+
     /** Calls the real template in one of the instances. */
     private final class Request implements SweptPath.Listener {
         private final KeplerCluster cluster;
@@ -285,6 +381,8 @@ public final class UploadsWorkload implements Workload {
         private final Release ofInstance = instance.release();
         private final List<String> givenUp = new ArrayList<>();
         private boolean hasFailed;
+        boolean hasDied;
+        List<String> erasedKeys = List.of();
 
         Request(KeplerCluster cluster) {
             this.cluster = cluster;
@@ -339,6 +437,17 @@ public final class UploadsWorkload implements Workload {
         }
 
         @Override
+        public SweptPath.Erasure orderErasure(String keyOrFolder) throws KeplerException {
+            SweptPath.Erasure order = instance.newSweeper(cluster, ofInstance).orderErasure(keyOrFolder);
+            return isCommit -> {
+                if (!hasDied) {
+                    order.end(isCommit);
+                    laws.erasures.isNoted(erasedKeys);
+                }
+            };
+        }
+
+        @Override
         public boolean awaitReturn(String key, Duration timeout) {
             throw new AssertionError("no request downloads through the template");
         }
@@ -346,7 +455,9 @@ public final class UploadsWorkload implements Workload {
 
     /** A sweep without a confirmation is about to delete this file from the bucket. */
     void isMoving(Release sweeper, String key) {
-        laws.require(ledgers.mayHave(sweeper, key), key + " is moved, although the ledger of " + sweeper + " lacks it");
+        laws.require(
+                ledgers.mayHave(sweeper, key) || laws.erasures.mayTakeVersionOf(key),
+                key + " is moved, although the ledger of " + sweeper + " lacks it");
     }
 
     private boolean download(KeplerCluster cluster, int id) throws KeplerException {
@@ -372,7 +483,11 @@ public final class UploadsWorkload implements Workload {
     private void spoilQuery(int id) {
         Query query = world.anyOf(List.of(Query.values()));
         boolean canJudge = hasTrueClocks && laws.now() - archivedNanos > 2 * after.toNanos();
-        if (database.query != Query.RIGHT || (query.name().startsWith("HIDES") && !canJudge)) {
+        boolean hidesOwners =
+                Set.of(Query.EMPTY, Query.OTHER_PREFIX, Query.HIDES_MOST).contains(query);
+        if (database.query != Query.RIGHT
+                || (hasErasures && hidesOwners && !canJudge)
+                || (query.name().startsWith("HIDES") && !canJudge)) {
             return;
         }
         world.note("wrong query", query);
@@ -429,6 +544,7 @@ public final class UploadsWorkload implements Workload {
             checkEndWithoutConfirmation();
             release = Release.COMPLETE;
             checkEnd();
+            checkErasures();
         }
         isSweeping = false;
         for (CompletableFuture<?> call : open) {
@@ -437,6 +553,26 @@ public final class UploadsWorkload implements Workload {
         if (!isExcused.getAsBoolean()) {
             insist(laws::look);
         }
+    }
+
+    /** Each order ends, at the latest when the application has repeated those that a crash has left unconfirmed. */
+    private void checkErasures() {
+        for (String folder : erasedFolders) {
+            laws.erasures.isCommitted(folder);
+            insist(cluster -> {
+                sweepers.get(0)
+                        .newSweeper(cluster, release)
+                        .orderErasure(folder)
+                        .end(/* isCommit= */ true);
+                return true;
+            });
+        }
+        List<String> left = insist(ErasureLaws::openOrders);
+        for (int rounds = 0; rounds < 24 && !left.isEmpty(); rounds++) {
+            world.pass(keep.dividedBy(4));
+            left = insist(ErasureLaws::openOrders);
+        }
+        laws.require(left.isEmpty(), "erasures stay open: " + left);
     }
 
     /** The files that the ledger must have leave the bucket, unless so many are unused that the sweep doubts its keys. */

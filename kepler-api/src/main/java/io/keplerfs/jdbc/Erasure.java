@@ -1,0 +1,225 @@
+package io.keplerfs.jdbc;
+
+import io.keplerfs.Bucket;
+import io.keplerfs.DeleteResult;
+import io.keplerfs.Deletion;
+import io.keplerfs.FileInfo;
+import io.keplerfs.FileVersion;
+import io.keplerfs.Hold;
+import io.keplerfs.KeplerException;
+import io.keplerfs.ListOptions;
+import io.keplerfs.VersionPage;
+import io.keplerfs.jdbc.SweepReport.Count;
+import io.keplerfs.values.VersionId;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.function.Predicate;
+
+/**
+ * Carries out one {@linkplain ErasureOrder order} once, with the keys of a reading that began after the order was listed. Confined to one
+ * thread. The first line that fits decides about each version, in the bucket and then in the trash:
+ *
+ * <pre>
+ * a row names its key                      it stays
+ * in the bucket, and newer than the order  it stays
+ * under a hold                             the order waits for it
+ * younger than "after"                     the order waits for it. Its row may still come, so it only moves to the trash
+ * otherwise                                it is deleted
+ * </pre>
+ *
+ * <p>A copy in the trash has the time of its move, which does not tell when its file was written. So no sweep moves a key that a committed
+ * order {@linkplain #awaits awaits}, and a later upload cannot get into the trash while the order would take it from there.
+ */
+final class Erasure {
+    private final SweepSettings settings;
+    private final ErasureOrder order;
+    private final Predicate<String> scope;
+    private final UploadTrash places;
+    private final SweepTally tally;
+    private final Sweep.Claim claim;
+    private final Instant now;
+    private final boolean isDryRun;
+    private final Set<String> erased = new TreeSet<>();
+    private final Set<String> held = new TreeSet<>();
+    private final Set<String> left = new TreeSet<>();
+
+    /** Reads the order. */
+    Erasure(
+            SweepSettings settings,
+            ErasureOrder order,
+            SweepTally tally,
+            Sweep.Claim claim,
+            Instant now,
+            boolean isDryRun)
+            throws KeplerException {
+        this.settings = settings;
+        this.order = order;
+        this.scope = order.loadScope(settings);
+        this.places = new UploadTrash(settings.cluster(), settings.path(), tally::fail);
+        this.tally = tally;
+        this.claim = claim;
+        this.now = now;
+        this.isDryRun = isDryRun;
+    }
+
+    boolean awaits(String key) {
+        return order.isCommitted() && scope.test(key);
+    }
+
+    /**
+     * A failure becomes the problem of the report, and leaves the order for the next sweep.
+     *
+     * @param orders all that were listed with this one
+     */
+    void carryOut(KeysInUse keys, List<ErasureOrder> orders) {
+        try {
+            if (!order.isCommitted() && orders.stream().anyMatch(this::isRepeatedBy)) {
+                close();
+                return;
+            }
+            for (Bucket bucket : List.of(places.files, places.trash)) {
+                if (!order.target().equals(order.targetFolder())) {
+                    walk(bucket, order.target(), keys);
+                }
+                walk(bucket, order.targetFolder(), keys);
+            }
+            conclude();
+        } catch (KeplerException failure) {
+            tally.fail("erased", order.target(), failure);
+        }
+        erased.removeAll(left);
+        erased.forEach(key -> tally.add(Count.ERASED, key));
+        held.forEach(key -> tally.add(Count.HELD, key));
+    }
+
+    private boolean isRepeatedBy(ErasureOrder other) {
+        return other.isCommitted()
+                && other.names(order.target())
+                && other.time().isAfter(order.time());
+    }
+
+    /** An unconfirmed order ends when it makes no difference any more. No transaction lasts longer than an upload may wait for its row. */
+    private void conclude() throws KeplerException {
+        if (left.isEmpty() && (order.isCommitted() || !isYoung(order.file()))) {
+            close();
+        } else if (order.isCommitted() && !isDryRun) {
+            order.narrowTo(settings, left);
+        } else if (!order.isCommitted()
+                && !left.isEmpty()
+                && !SweepState.isRecent(order.time(), SweepState.MINUTE, now)) {
+            tally.add(Count.UNCONFIRMED_ERASURES, order.target());
+        }
+    }
+
+    private void close() throws KeplerException {
+        if (!isDryRun) {
+            order.delete(settings);
+        }
+        tally.add(Count.OPEN_ERASURES, -1);
+    }
+
+    /** A key is listed before those that begin like it, so the walk for a single key ends at the first other one. */
+    private void walk(Bucket bucket, String prefix, KeysInUse keys) throws KeplerException {
+        ListOptions first = ListOptions.prefix(prefix);
+        List<FileVersion> ofOneKey = new ArrayList<>();
+        Optional<VersionId> afterVersion = Optional.empty();
+        for (Optional<ListOptions> next = Optional.of(first); next.isPresent(); ) {
+            claim.keep(false);
+            VersionPage page = bucket.versions().listPage(next.get(), afterVersion);
+            afterVersion = page.nextVersion();
+            next = page.next().map(first::withAfter);
+            for (FileVersion version : page.versions()) {
+                String key = version.file().key();
+                if (!prefix.endsWith("/") && !key.equals(prefix)) {
+                    next = Optional.empty();
+                    break;
+                } else if (!ofOneKey.isEmpty() && !ofOneKey.get(0).file().key().equals(key)) {
+                    erase(bucket, ofOneKey);
+                    ofOneKey.clear();
+                }
+                if (scope.test(key) && !keys.contains(key)) {
+                    ofOneKey.add(version);
+                }
+            }
+        }
+        erase(bucket, ofOneKey);
+    }
+
+    /** @param versions of one key that no row names, the newest first */
+    private void erase(Bucket bucket, List<FileVersion> versions) throws KeplerException {
+        boolean isInTrash = bucket.name().equals(places.trash.name());
+        List<FileVersion> due = new ArrayList<>();
+        for (FileVersion version : versions) {
+            FileInfo file = version.file();
+            if (!isInTrash && !version.marker() && file.modifiedAt().isAfter(order.time())) {
+                continue;
+            }
+            if (!order.isCommitted()) {
+                if (!version.marker()) {
+                    left.add(file.key());
+                }
+            } else if (version.marker()) {
+                due.add(version);
+            } else if (isHeld(file)) {
+                left.add(file.key());
+                held.add(file.key());
+            } else if (isYoung(file)) {
+                left.add(file.key());
+                if (!isInTrash && version.newest()) {
+                    moveToTrash(file);
+                }
+            } else {
+                due.add(version);
+            }
+        }
+        if (due.size() < versions.size()) {
+            due.removeIf(FileVersion::marker); // A version that stays must not become current again.
+        }
+        remove(bucket, due);
+        if (isInTrash) {
+            due.stream()
+                    .filter(entry -> entry.newest() && !entry.marker())
+                    .forEach(entry -> tally.addToTrash(-1, entry.file().sizeBytes()));
+        }
+    }
+
+    private void moveToTrash(FileInfo file) throws KeplerException {
+        claim.keep(true);
+        if (isDryRun || !places.moveIn(List.of(file)).isEmpty()) {
+            tally.add(Count.TRASHED, 1);
+            tally.addToTrash(1, file.sizeBytes());
+        }
+    }
+
+    /** The oldest goes first, so that none takes the place of a newer one. */
+    private void remove(Bucket bucket, List<FileVersion> newestFirst) throws KeplerException {
+        if (newestFirst.isEmpty()) {
+            return;
+        }
+        List<Deletion> deletions = new ArrayList<>();
+        newestFirst.forEach(version -> deletions.add(
+                Deletion.ofVersion(version.file().key(), version.file().version())));
+        Collections.reverse(deletions);
+        claim.keep(false);
+        for (DeleteResult result : isDryRun ? List.<DeleteResult>of() : bucket.deleteBatch(deletions)) {
+            if (result.failure().isPresent()) {
+                throw result.failure().get();
+            }
+        }
+        erased.add(deletions.get(0).key());
+    }
+
+    private boolean isYoung(FileInfo file) {
+        return !file.modifiedAt().isBefore(now.minus(settings.after()));
+    }
+
+    private boolean isHeld(FileInfo file) {
+        Hold hold = file.notes().hold();
+        return hold.legal() || hold.until().isAfter(now);
+    }
+}

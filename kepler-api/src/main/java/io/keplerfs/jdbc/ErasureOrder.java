@@ -1,0 +1,149 @@
+package io.keplerfs.jdbc;
+
+import io.keplerfs.Bucket;
+import io.keplerfs.DeleteOptions;
+import io.keplerfs.FileInfo;
+import io.keplerfs.KeplerException;
+import io.keplerfs.NotFoundException;
+import io.keplerfs.Notes;
+import io.keplerfs.PreconditionFailedException;
+import io.keplerfs.PutOptions;
+import io.keplerfs.inner.UploadPath;
+import io.keplerfs.text.Excerpt;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.Collection;
+import java.util.List;
+import java.util.function.Predicate;
+
+/**
+ * An order to erase a key or a folder. It is a file below {@code STATE_KEY/erase/} in the trash, with the note {@code target}.
+ *
+ * <pre>
+ * unconfirmed  stored before the transaction ends. It erases nothing, and a rollback deletes it
+ * committed    the note "committed" has the end of the transaction, in milliseconds since 1970 by the clock of a node
+ * narrowed     a pass has left files, whose keys are the content, as one piece of KeysInUse. The order covers no others any more
+ * </pre>
+ */
+record ErasureOrder(FileInfo file) {
+    private static final String TARGET = "target";
+    private static final String COMMITTED = "committed";
+
+    /** Orders for one target can have the same time, and each needs its own file. */
+    private static final int MOST_AT_ONCE = 100;
+
+    /** @throws IllegalArgumentException if the target is not below the path */
+    static ErasureOrder store(SweepSettings settings, String target, Instant now) throws KeplerException {
+        UploadPath path = settings.path();
+        if (!UploadPath.isPossibleKey(target) || !path.covers(target) || target.equals(path.prefix())) {
+            throw new IllegalArgumentException(
+                    "cannot erase '" + Excerpt.of(UploadPath.withoutName(target)) + "'. Name a key or a folder below "
+                            + path + ", without the bucket, such as " + path.prefix() + "42/");
+        }
+        UploadTrash.prepare(settings.cluster(), path);
+        PutOptions options = PutOptions.ifAbsent()
+                .withNotes(Notes.NONE.with("prefix", path.prefix()).with(TARGET, target));
+        for (int attempt = 1; ; attempt++) {
+            String key = folder(settings) + StoredKeys.hash(now + " " + attempt + " " + target);
+            try {
+                return new ErasureOrder(trash(settings).put(key, new byte[0], options));
+            } catch (PreconditionFailedException taken) {
+                if (attempt == MOST_AT_ONCE) {
+                    throw taken;
+                }
+            }
+        }
+    }
+
+    static List<ErasureOrder> all(SweepSettings settings) throws KeplerException {
+        return StoredKeys.list(trash(settings), folder(settings)).stream()
+                .map(ErasureOrder::new)
+                .filter(order -> !order.target().isEmpty())
+                .toList();
+    }
+
+    private static String folder(SweepSettings settings) {
+        return settings.path().stateKey() + "/erase/";
+    }
+
+    private static Bucket trash(SweepSettings settings) {
+        return settings.cluster().bucket(settings.path().trash());
+    }
+
+    /** @param sinceStored how long the transaction went on after the order was stored */
+    void commit(SweepSettings settings, Duration sinceStored) throws KeplerException {
+        long millis = file.modifiedAt().plus(sinceStored).toEpochMilli();
+        Notes notes = file.notes().with(COMMITTED, Long.toString(millis));
+        var unused = trash(settings)
+                .put(file.key(), new byte[0], PutOptions.defaults().withNotes(notes));
+    }
+
+    /** An order that was written again since its listing stays as it is. */
+    void narrowTo(SweepSettings settings, Collection<String> keys) throws KeplerException {
+        byte[] content = KeysInUse.of(keys).toPieces(keys.size()).get(0);
+        try {
+            if (content.length != file.sizeBytes()) {
+                var unused = trash(settings)
+                        .put(
+                                file.key(),
+                                content,
+                                PutOptions.ifMatch(file.etag()).withNotes(file.notes()));
+            }
+        } catch (PreconditionFailedException | NotFoundException changed) {
+            // The next pass looks at it again.
+        }
+    }
+
+    /** An order that was written again since its listing stays. */
+    void delete(SweepSettings settings) throws KeplerException {
+        try {
+            var unused = trash(settings).delete(file.key(), DeleteOptions.ifMatch(file.etag()));
+        } catch (PreconditionFailedException | NotFoundException changed) {
+            // The next pass looks at it again.
+        }
+    }
+
+    /** Reads which keys the order still covers. */
+    Predicate<String> loadScope(SweepSettings settings) throws KeplerException {
+        try {
+            return isNarrowed() ? KeysInUse.ofPiece(trash(settings).get(file.key()))::contains : this::names;
+        } catch (NotFoundException completed) {
+            return key -> false;
+        }
+    }
+
+    String target() {
+        return file.notes().pairs().getOrDefault(TARGET, "");
+    }
+
+    /** A target without its closing slash stands for the key and for the folder of that name. */
+    String targetFolder() {
+        return target().endsWith("/") ? target() : target() + "/";
+    }
+
+    boolean names(String key) {
+        return key.equals(target()) || key.startsWith(targetFolder());
+    }
+
+    boolean isCommitted() {
+        return file.notes().pairs().containsKey(COMMITTED);
+    }
+
+    boolean isSameCommit(ErasureOrder other) {
+        return other.isCommitted() && other.file.key().equals(file.key());
+    }
+
+    private boolean isNarrowed() {
+        return file.sizeBytes() > 0;
+    }
+
+    /** The order spares what was written later. */
+    Instant time() {
+        return isCommitted() ? Instant.ofEpochMilli(SweepState.number(file.notes(), COMMITTED)) : file.modifiedAt();
+    }
+
+    /** Whether a pass can get further than the last one, because the order is new, or the files that it has left are no longer young. */
+    boolean isDue(Duration after, Instant now) {
+        return isCommitted() && !(isNarrowed() && SweepState.isRecent(file.modifiedAt(), after, now));
+    }
+}

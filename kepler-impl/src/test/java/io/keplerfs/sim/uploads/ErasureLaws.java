@@ -1,0 +1,90 @@
+package io.keplerfs.sim.uploads;
+
+import io.keplerfs.Bucket;
+import io.keplerfs.KeplerCluster;
+import io.keplerfs.KeplerException;
+import io.keplerfs.inner.UploadPath;
+import java.util.Collection;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeSet;
+
+/**
+ * Knows which files an erasure may take, and which it must take. It may take those of its folder that were stored before its commit was
+ * noted. It must take those whose rows went with that commit, before its order disappears.
+ */
+final class ErasureLaws {
+    private static final String ORDERS = UploadPath.parse(UploadsWorkload.PATH).stateKey() + "/erase/";
+
+    private final Set<String> stored = new TreeSet<>();
+    private final Set<String> erasable = new TreeSet<>();
+    private final Set<String> withErasableVersion = new TreeSet<>();
+    private final Set<String> due = new TreeSet<>();
+    private final Set<String> returned = new TreeSet<>();
+
+    /** An upload begins, perhaps under a key that had a file before. */
+    void isStoring(String key) {
+        stored.add(key);
+        erasable.remove(key);
+        due.remove(key);
+    }
+
+    void isCommitted(String folder) {
+        List<String> keys =
+                stored.stream().filter(key -> key.startsWith(folder)).toList();
+        erasable.addAll(keys);
+        withErasableVersion.addAll(keys);
+    }
+
+    /** The rows of these keys go now. */
+    void loseTheirRows(Collection<String> keys) {
+        returned.removeAll(keys);
+    }
+
+    void isNoted(Collection<String> keysOfDeletedRows) {
+        keysOfDeletedRows.stream()
+                .filter(key -> erasable.contains(key) && !returned.contains(key))
+                .forEach(due::add);
+    }
+
+    /** A pass with older keys has brought the file back. If it dies before it orders the erasure again, the file goes as any other. */
+    void hasReturned(String key) {
+        returned.add(key);
+        due.remove(key);
+    }
+
+    boolean mayTake(String key) {
+        return erasable.contains(key);
+    }
+
+    boolean mayTakeVersionOf(String key) {
+        return withErasableVersion.contains(key);
+    }
+
+    /** The keys and folders of the stored orders. */
+    static List<String> openOrders(KeplerCluster cluster) throws KeplerException {
+        return UploadLaws.list(cluster.bucket(UploadLaws.TRASH), ORDERS).values().stream()
+                .map(order -> order.notes().pairs().get("target"))
+                .toList();
+    }
+
+    /** Returns the files of which a version is left, although their erasure counts as complete. */
+    Set<String> overlooked(KeplerCluster cluster) throws KeplerException {
+        Set<String> left = new TreeSet<>(due);
+        List<String> open = openOrders(cluster);
+        left.removeIf(key -> open.stream().anyMatch(key::startsWith));
+        for (String key : List.copyOf(left)) {
+            if (!hasVersion(cluster.bucket(UploadsWorkload.BUCKET), key)
+                    && !hasVersion(cluster.bucket(UploadLaws.TRASH), key)) {
+                left.remove(key);
+            }
+        }
+        left.retainAll(due);
+        return left;
+    }
+
+    private static boolean hasVersion(Bucket bucket, String key) throws KeplerException {
+        return bucket.versions().find(key, Optional.empty()).isPresent();
+    }
+}
