@@ -146,6 +146,7 @@ public interface Store extends AutoCloseable {
 
     /**
      * Deletes chunks that went to the trash at this time or before. Of many it may delete only some, so call it until none is left.
+     * A store whose files keep deleted rows or replaced values also begins to overwrite those of this time or before.
      *
      * @param trashedUntilMillis milliseconds since 1970
      * @return number of deleted chunks

@@ -1,7 +1,9 @@
 package io.keplerfs.backend.disk;
 
 import com.google.common.util.concurrent.Uninterruptibles;
+import io.keplerfs.backend.disk.directory.Disk;
 import io.keplerfs.backend.disk.directory.DiskOptions;
+import io.keplerfs.backend.disk.directory.SqlitePages;
 import io.keplerfs.backend.disk.directory.WatchedDisk;
 import io.keplerfs.backend.disk.log.CommitLog;
 import io.keplerfs.spi.DiskFullException;
@@ -9,6 +11,8 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.sql.SQLException;
 import java.time.Duration;
+import java.util.BitSet;
+import java.util.OptionalInt;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
@@ -18,7 +22,7 @@ import org.slf4j.LoggerFactory;
 /**
  * Brings {@code meta.db} up to date on the disk, on a thread of its own: it commits the open transaction, and lets SQLite sync
  * its write-ahead log and copy it into the file. A power cut takes meta.db back to the last checkpoint at most, and never
- * damages it. The same thread runs the {@link LogCleaner}, and the trials of the {@link WatchedDisk}.
+ * damages it. The same thread runs the {@link LogCleaner}, the {@link Wiper}, and the trials of the {@link WatchedDisk}.
  */
 final class Checkpointer {
     private static final Logger log = LoggerFactory.getLogger(Checkpointer.class);
@@ -43,6 +47,16 @@ final class Checkpointer {
     private static final long QUIET_ROUND_BYTES = 16 << 10;
 
     private static final long KEPT_WAL_BYTES = 4L << 20;
+
+    /** Writes wait for some tens of milliseconds while these pages are wiped, and then have the time of the pause. */
+    static final int WIPED_PAGES = 2048;
+
+    private static final int WIPE_PAUSE_MILLIS = 200;
+
+    /** How long writes may wait for a query that uses SQLite's log, and how often in a row before the wiping is given up. */
+    private static final int QUERY_WAIT_MILLIS = 20;
+
+    private static final int WIPE_ATTEMPTS = 10;
 
     private final WriteAheadLog wal;
     private final WriteConnection writing;
@@ -80,12 +94,12 @@ final class Checkpointer {
         this.maxWalBytes = maxWalBytes;
     }
 
-    void start(DiskOptions options, LogCleaner cleaner) {
-        thread = options.thread("store-checkpoint", () -> runRounds(cleaner, options.root()));
+    void start(DiskOptions options, LogCleaner cleaner, Wiper wiper) {
+        thread = options.thread("store-checkpoint", () -> runRounds(cleaner, wiper, options.root()));
         thread.start();
     }
 
-    private void runRounds(LogCleaner cleaner, Path root) {
+    private void runRounds(LogCleaner cleaner, Wiper wiper, Path root) {
         boolean failureLogged = false;
         while (!Uninterruptibles.awaitUninterruptibly(closing, ROUND.toMillis(), TimeUnit.MILLISECONDS)) {
             // An interrupt would close every file that the cleaner reads from now on.
@@ -93,6 +107,7 @@ final class Checkpointer {
             try {
                 lookForRoom(root);
                 round(cleaner);
+                wipe(wiper, root);
                 failureLogged = false;
             } catch (IOException | RuntimeException failed) {
                 if (!failureLogged) {
@@ -100,6 +115,14 @@ final class Checkpointer {
                 }
                 failureLogged = true;
             }
+        }
+    }
+
+    private static void wipe(Wiper wiper, Path root) {
+        try {
+            wiper.step();
+        } catch (IOException failed) {
+            log.warn("deleted data stays in {} until the next try: {}", root, failed.toString());
         }
     }
 
@@ -222,12 +245,77 @@ final class Checkpointer {
         writing.turn().lock();
         try {
             if (!writing.isAhead() && writing.committed() == durable) {
-                wal.truncate();
+                wal.truncate(0);
             }
         } catch (SQLException failed) {
             throw writing.explain(failed);
         } finally {
             writing.turn().unlock();
+        }
+    }
+
+    /**
+     * Zeroes the unused bytes of meta.db batch by batch, and empties SQLite's log. Between two batches SQLite may move bytes to a page
+     * that is done already. So each batch also takes the pages in the log, and no other checkpoint runs meanwhile.
+     *
+     * @return the number of batches, or 0 if a long query or the end of the store has cut the work short
+     */
+    synchronized int wipePages(Disk.InPlace database) throws IOException {
+        BitSet changed = new BitSet();
+        // The first batch then has little to copy while writes wait.
+        checkpoint();
+        int batches = 0;
+        for (int failures = 0; failures < WIPE_ATTEMPTS; ) {
+            int from = 1 + batches * WIPED_PAGES;
+            SqlitePages.prefetch(database, MetadataDatabase.PAGE_BYTES, from, from + WIPED_PAGES);
+            changed.set(from, from + WIPED_PAGES);
+            OptionalInt pages = wipeBatch(database, changed, from);
+            if (pages.isPresent()) {
+                database.force();
+                changed.clear();
+                batches++;
+                if (pages.getAsInt() < from + WIPED_PAGES) {
+                    return batches;
+                }
+            }
+            failures = pages.isPresent() ? 0 : failures + 1;
+            if (Uninterruptibles.awaitUninterruptibly(closing, WIPE_PAUSE_MILLIS, TimeUnit.MILLISECONDS)) {
+                break;
+            }
+        }
+        return 0;
+    }
+
+    /**
+     * Wipes these pages, after adding those below the batch that are in SQLite's log.
+     *
+     * @return the number of all pages, or empty if a query is in the way
+     */
+    private OptionalInt wipeBatch(Disk.InPlace database, BitSet numbers, int from) throws IOException {
+        try (Disk.InPlace walFile = disk.openInPlace(wal.path())) {
+            int count;
+            writing.turn().lock();
+            try {
+                writing.commit();
+                numbers.or(SqlitePages.pagesIn(walFile, MetadataDatabase.PAGE_BYTES)
+                        .get(0, from));
+                if (!wal.truncate(QUERY_WAIT_MILLIS)) {
+                    return OptionalInt.empty();
+                }
+                durable = writing.committed();
+                writing.forgetPages();
+                SqlitePages pages = new SqlitePages(database, MetadataDatabase.PAGE_BYTES);
+                for (int number = numbers.nextSetBit(0); number >= 0; number = numbers.nextSetBit(number + 1)) {
+                    pages.wipe(number);
+                }
+                count = pages.count();
+            } catch (SQLException failed) {
+                throw writing.explain(failed);
+            } finally {
+                writing.turn().unlock();
+            }
+            walFile.force();
+            return OptionalInt.of(count);
         }
     }
 

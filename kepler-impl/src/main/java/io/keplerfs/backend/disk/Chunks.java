@@ -14,6 +14,7 @@ import io.keplerfs.spi.ChunkRow;
 import io.keplerfs.spi.ChunkRow.State;
 import io.keplerfs.spi.DiskFullException;
 import io.keplerfs.spi.MissingChunkException;
+import io.keplerfs.spi.Reference;
 import io.keplerfs.spi.Store;
 import io.keplerfs.spi.UnreadableChunkException;
 import io.keplerfs.spi.WrongHashException;
@@ -50,7 +51,7 @@ import org.slf4j.LoggerFactory;
  * because all their changes and {@code collect} run in the single writer of the metadata.
  */
 final class Chunks {
-    /** How long the damaged file of a chunk that is good again, or not needed, stays for inspection. */
+    /** How long the damaged file of a chunk that is good again stays for inspection. */
     private static final Duration QUARANTINED = Duration.ofDays(30);
 
     /** Stands for the time of the last check after a read error or a wrong hash. A write then replaces the copy. */
@@ -407,19 +408,28 @@ final class Chunks {
 
     int purge(long trashedUntilMillis, Executor workers) throws IOException {
         directory.checkMounted(failure);
-        purgeQuarantine();
+        purgeQuarantine(trashedUntilMillis);
         return trash.purge(trashedUntilMillis, workers);
     }
 
     /**
      * Deletes files from the quarantine after {@link #QUARANTINED}, or at once if the disk is nearly full. A file stays for as
-     * long as its chunk is missing here, because it may hold most of the bytes of the last copy.
+     * long as its chunk is missing here, because it may hold most of the bytes of the last copy. If no file needs the chunk,
+     * it stays no longer than the trash.
      */
-    private void purgeQuarantine() throws IOException {
+    private void purgeQuarantine(long trashedUntilMillis) throws IOException {
         long until = wallMillis.getAsLong() - (usage().isNearlyFull() ? 0 : QUARANTINED.toMillis());
         for (ChunkId id : files.quarantinedUntil(until)) {
             locks.holding(id, () -> row(id, State.QUARANTINE).isEmpty() && files.deleteQuarantined(id, hasRow(id)));
         }
+        for (ChunkId id : files.quarantinedUntil(trashedUntilMillis)) {
+            locks.holding(id, () -> isForgotten(id) && files.deleteQuarantined(id, false));
+        }
+    }
+
+    private boolean isForgotten(ChunkId id) throws IOException {
+        return metadata.read(snapshot -> snapshot.chunk(id).isEmpty()
+                && snapshot.references(id, 1).stream().noneMatch(Reference::isLive));
     }
 
     private boolean hasRow(ChunkId id) throws IOException {

@@ -142,6 +142,24 @@ final class LogCleaner {
         return chosen.size() == SEGMENTS_AT_ONCE;
     }
 
+    /** Empties a segment, however little that gains. False if it stays, because of a damaged row or for lack of room. */
+    synchronized boolean cleanNow(long segment) throws IOException {
+        Candidate candidate = new Candidate(segment, liveBytes().getOrDefault(segment, 0L));
+        if (commitLog.sizes().containsKey(segment)
+                && !fitting(List.of(candidate)).isEmpty()) {
+            empty(segment);
+        }
+        if (!emptied.isEmpty()) {
+            deleteEmptied();
+        }
+        return !commitLog.sizes().containsKey(segment);
+    }
+
+    /** Whether a segment that no longer counts is still on the disk. */
+    synchronized boolean hasEmptied() {
+        return !emptied.isEmpty();
+    }
+
     private Map<Long, Long> liveBytes() throws IOException {
         return metadata.read(snapshot -> snapshot.tables().values().liveBytes());
     }
@@ -272,9 +290,10 @@ final class LogCleaner {
 
     private void deleteEmptied() throws IOException {
         if (emptiedAt == 0) {
-            metadata.writeNow(transaction -> emptied.stream()
-                    .mapToInt(transaction.tables().values()::forget)
-                    .sum());
+            metadata.change(transaction -> emptied.forEach(segment -> {
+                transaction.tables().values().forget(segment);
+                transaction.tables().wipes().forget(segment);
+            }));
             emptiedAt = commitLog.end();
         }
         Lock deleting = metadata.segmentsInUse().writeLock();

@@ -93,7 +93,9 @@ final class LogReplay {
     private void visit(LogEntry entry, LogSpan span, long writtenEnd) throws IOException {
         torn |= span.position() != next;
         next = span.end();
-        if (!(entry instanceof LogEntry.Commit commit)) {
+        if (entry instanceof LogEntry.Statement statement && statement.isBlank()) {
+            throw DataDirectory.lostPromises(root, "meta.db in " + root + " is older than the commit log beside it");
+        } else if (!(entry instanceof LogEntry.Commit commit)) {
             group.add(entry);
         } else if (commit.previousEnd() != end || (torn && next < writtenEnd)) {
             throw damaged();

@@ -81,6 +81,11 @@ public final class MetadataDatabase {
     private final ReadConnectionPool readers;
     private final Checkpointer checkpointer;
     private final LogCleaner cleaner;
+    private final Wiper wiper;
+
+    /** Outlives all connections, because closing any descriptor of a file ends the locks that this process has on it. */
+    private final Disk.InPlace pages;
+
     private final RegisterCache cache = new RegisterCache();
     private final RegisterQueries registerQueries;
     private final LongAdder damagedRows = new LongAdder();
@@ -102,6 +107,8 @@ public final class MetadataDatabase {
         this.opened = opened;
         this.segments = new OpenSegments(root.resolve(CommitLog.DIRECTORY));
         opened.push(segments);
+        this.pages = disk.openInPlace(file);
+        opened.push(pages);
         long reserve = Store.Usage.reserveBytes(disk.totalBytes(root));
         Tables tables = connect(WRITER_CACHE_KIB);
         SqliteLibrary.warnOfKnownBug(tables.sql());
@@ -119,6 +126,7 @@ public final class MetadataDatabase {
         this.checkpointer = new Checkpointer(
                 wal, writing, commitLog, 2 * reserve, disk, new FreePages(file, disk, readers, options.fsync()));
         this.cleaner = new LogCleaner(root, disk, this, commitLog);
+        this.wiper = new Wiper(root, disk, this, commitLog, options.wallMillis());
     }
 
     /** @param opened gets what the caller must close, also after a failure. Closing finishes all submitted transactions */
@@ -198,8 +206,12 @@ public final class MetadataDatabase {
         long usual = sql.number("PRAGMA synchronous");
         sql.pragma("cache_spill = ON");
         sql.pragma("synchronous = " + (usual == 0 ? "OFF" : "FULL"));
+        boolean isNew = Schema.refuseNewer(sql) == 0;
         SchemaSteps.bringUpTo(Schema.version(), sql);
         sql.run("BEGIN IMMEDIATE");
+        if (isNew) {
+            tables.wipes().create();
+        }
         tables.commitAt(position, disk);
         sql.pragma("synchronous = " + usual);
     }
@@ -221,7 +233,7 @@ public final class MetadataDatabase {
         } catch (DiskFullException full) {
             log.info("meta.db in {} keeps its size for now: {}", root, full.getMessage());
         }
-        checkpointer.start(options, cleaner);
+        checkpointer.start(options, cleaner, wiper);
         opened.push(checkpointer::stop);
     }
 
@@ -355,11 +367,20 @@ public final class MetadataDatabase {
         return cleaner;
     }
 
+    Wiper wiper() {
+        return wiper;
+    }
+
+    /** See {@link Checkpointer#wipePages}. */
+    int wipePages() throws IOException {
+        return checkpointer.wipePages(pages);
+    }
+
     OpenSegments segments() {
         return segments;
     }
 
-    /** The cleaner deletes no segment while a thread holds the read lock. */
+    /** No segment is deleted or wiped while a thread holds the read lock. */
     ReadWriteLock segmentsInUse() {
         return segmentsInUse;
     }
@@ -380,6 +401,16 @@ public final class MetadataDatabase {
     /** Like {@link #query}, but waits for the result. Not for the writer's thread. */
     <T> T read(Function<SqlTransaction, T> function) throws IOException {
         return await(query(function));
+    }
+
+    /** Like {@link #read}, for a long function. It never runs on the writer's connection. */
+    <T> T readCommitted(Function<SqlTransaction, T> function) throws IOException {
+        writing.commit();
+        try {
+            return readers.query(function);
+        } catch (SQLException failed) {
+            throw unreadable(failed);
+        }
     }
 
     private static <T> T await(CompletableFuture<T> future) throws IOException {

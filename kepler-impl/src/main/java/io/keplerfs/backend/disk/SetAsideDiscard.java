@@ -4,6 +4,7 @@ import io.keplerfs.backend.disk.directory.DirectoryLock;
 import io.keplerfs.backend.disk.directory.NodeFile;
 import io.keplerfs.backend.disk.tables.MetadataException;
 import io.keplerfs.backend.disk.tables.SqlConnection;
+import io.keplerfs.backend.disk.tables.WipeTable;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -47,6 +48,7 @@ public final class SetAsideDiscard {
             sql.pragma("synchronous = FULL");
             sql.run("BEGIN");
             long rows = sql.update("DELETE FROM files_aside");
+            new WipeTable(sql).demandPass();
             sql.run("COMMIT");
             return rows;
         }

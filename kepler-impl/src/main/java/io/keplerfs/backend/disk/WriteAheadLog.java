@@ -3,6 +3,7 @@ package io.keplerfs.backend.disk;
 import io.keplerfs.backend.disk.tables.MetadataException;
 import io.keplerfs.backend.disk.tables.SqlConnection;
 import java.io.File;
+import java.nio.file.Path;
 import java.sql.SQLException;
 
 /**
@@ -36,6 +37,10 @@ final class WriteAheadLog {
         return file.length();
     }
 
+    Path path() {
+        return file.toPath();
+    }
+
     /** Returns whether all commits before this call are in the database. An older query or a newer commit can prevent that. */
     boolean copy() throws SQLException {
         guard.run("BEGIN");
@@ -52,13 +57,17 @@ final class WriteAheadLog {
         }
     }
 
-    /** Empties the file, unless a query uses it. The writer must be held off, with no transaction open, which rules the race out too. */
-    void truncate() throws SQLException {
+    /**
+     * Copies and empties the file. The writer must be held off, with no transaction open, which rules the race out too.
+     *
+     * @return false if a query still uses the file after this time
+     */
+    boolean truncate(int waitMillis) throws SQLException {
         try {
             long patience = copier.number("SELECT * FROM pragma_busy_timeout");
-            copier.runToEnd("PRAGMA busy_timeout = 0");
+            copier.runToEnd("PRAGMA busy_timeout = " + waitMillis);
             try {
-                copier.number("PRAGMA wal_checkpoint(TRUNCATE)");
+                return copier.number("PRAGMA wal_checkpoint(TRUNCATE)") == 0;
             } finally {
                 copier.runToEnd("PRAGMA busy_timeout = " + patience);
             }

@@ -363,6 +363,13 @@ final class WriteConnection {
         sql.pragma("wal_autocheckpoint = " + (room / MetadataDatabase.PAGE_BYTES + 1));
     }
 
+    /** Makes SQLite read each page from the file again. Otherwise its next change would bring wiped bytes back. */
+    void forgetPages() throws SQLException {
+        synchronized (lock) {
+            sql.runToEnd("PRAGMA shrink_memory");
+        }
+    }
+
     /** See {@link CommitLog#allowPadding}. */
     void allowPadding() {
         turn.lock();

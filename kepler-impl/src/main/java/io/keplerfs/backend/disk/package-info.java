@@ -16,6 +16,7 @@
  *                              → ReadConnectionPool → SqlTransaction → Tables → LoggedValues → OpenSegments
  *                              → RegisterQueries (one register, without the writer) → RegisterCache → RingCache
  *                              → Checkpointer (makes meta.db durable) → LogCleaner (returns the space of the log)
+ *                                                                     → Wiper (overwrites deleted data) → SqlitePages
  *                              → ValueRepair (restores damaged rows, converts old ones) → LogFile, OldJournal
  *           → BackupWriter (copies of meta.db)
  * tables:     SqlTransaction is ChunkTable, ReferenceTable, QueueTable and PeerTable. Tables has those with a state

@@ -121,16 +121,16 @@ class ExternalChunksTest {
     }
 
     @Test
-    void wrongBytesWithoutARowAreReportedOnceAndDeletedAfterAMonth() throws IOException {
+    void wrongBytesWithoutARowAreReportedOnceAndStayAsLongAsTheTrash() throws IOException {
         try (DiskStore store = open(storage)) {
             storage.chunks.put(ID, new byte[] {1});
             assertThat(done(store.reconcile(SLICE))).isOne();
             assertThat(done(store.reconcile(SLICE))).isZero();
             assertThat(done(store.reconcile(0))).isZero();
-            done(store.purge(now.get()));
+            done(store.purge(now.get() - 1));
             assertThat(storage.chunks).containsKey(ID);
 
-            done(store.purge(now.addAndGet(Duration.ofDays(31).toMillis())));
+            done(store.purge(now.get()));
             assertThat(storage.chunks).containsOnlyKeys(StorageClaim.ID);
         }
     }

@@ -27,6 +27,7 @@ import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /** Steps that the tests of the commit log share. */
 public final class LogFixture {
@@ -71,6 +72,27 @@ public final class LogFixture {
         while (calm <= LogCleaner.RUNS_REMEMBERED) {
             calm += store.metadata().cleaner().clean() ? 0 : 1;
         }
+    }
+
+    /** Runs the pass of the wiper that is due for the deletions up to this time, if there is one. */
+    static void wipe(DiskStore store, long untilMillis) throws IOException {
+        store.metadata().wiper().request(untilMillis);
+        for (int steps = 0; store.metadata().wiper().step(); steps++) {
+            if (steps == 10_000) {
+                throw new AssertionError("the pass does not end");
+            }
+        }
+    }
+
+    /** Every byte of every file, as one character each. */
+    public static String bytesIn(Path directory) throws IOException {
+        StringBuilder all = new StringBuilder();
+        try (Stream<Path> tree = Files.walk(directory)) {
+            for (Path file : tree.filter(Files::isRegularFile).toList()) {
+                all.append(Files.readString(file, StandardCharsets.ISO_8859_1));
+            }
+        }
+        return all.toString();
     }
 
     /** Opens a store that is quick, because it syncs nothing. */
@@ -147,7 +169,7 @@ public final class LogFixture {
         Files.write(file, Arrays.copyOf(Files.readAllBytes(file), (int) length));
     }
 
-    /** Every row of every table, and the values and digests. Places in the log are left out, because the cleaner changes them. */
+    /** Every row of every table, and the values and digests. Places in the log are left out, because the cleaner changes them. So is the state of the wiper. */
     static List<String> dump(Store store) {
         List<String> lines = done(store.read(tables -> {
             SqlConnection sql = ((SqlTransaction) tables).sql();
@@ -170,6 +192,7 @@ public final class LogFixture {
             return rows;
         }));
         lines.removeIf(line -> line.contains(CommitLog.POSITION));
+        lines.removeIf(line -> line.startsWith("settings 'wip") || line.startsWith("settings 'deleted since"));
         lines.add("values " + values(store).hashCode());
         return lines;
     }

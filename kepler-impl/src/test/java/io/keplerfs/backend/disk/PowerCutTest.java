@@ -44,6 +44,7 @@ import java.nio.ByteBuffer;
 import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -52,6 +53,8 @@ import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.regex.MatchResult;
+import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -85,6 +88,8 @@ class PowerCutTest {
 
     private RecordingDisk disk;
     private boolean padded;
+    private boolean wiping;
+    private int tornBlanks;
     private int damagedLogs;
 
     @BeforeEach
@@ -177,6 +182,37 @@ class PowerCutTest {
         run(20);
     }
 
+    @Test
+    @ExtendWith(SeedReplay.class)
+    @Tag("seeds")
+    void aWipeThatIsCutLosesNothingAndEndsAfterTheRestart() throws IOException {
+        random.setSeed(Seeds.one(1));
+        wiping = true;
+        padded = true;
+        run(13);
+        assertThat(tornBlanks).isPositive();
+    }
+
+    @ParameterizedTest
+    @CsvSource({"WIPE_BEFORE_CHECKPOINT, older than the commit log", "RESTART_FORGETS_THE_PASS, after a wipe"})
+    void aPlantedBugOfTheWiperIsFound(String bug, String message) {
+        String directory = home.toString();
+        assertThatThrownBy(() -> Patch.named(bug).plant().run(() -> runWiping(directory)))
+                .hasMessageContaining(message);
+    }
+
+    private static void runWiping(String directory) {
+        PowerCutTest test = new PowerCutTest();
+        test.home = Path.of(directory);
+        test.makeDisk();
+        test.wiping = true;
+        try {
+            test.run(8);
+        } catch (IOException failed) {
+            throw new UncheckedIOException(failed);
+        }
+    }
+
     @ParameterizedTest
     @ValueSource(strings = {"PADDING_IS_A_LATER_GROUP", "CLOSED_SEGMENT_KEEPS_PADDING"})
     void aPlantedBugOfThePaddingIsFound(String bug) {
@@ -207,7 +243,12 @@ class PowerCutTest {
             Set<List<Object>> shown = ConcurrentHashMap.newKeySet();
             disk.beforeEachStep(step -> {
                 shown.addAll(shownAtOnce(store));
-                cutThePower(random.nextInt(3) == 0);
+                // A pass has hundreds of writes that are much alike.
+                if (!step.startsWith("overwrite")
+                        || random.nextInt(step.startsWith("overwrite-rest commitlog") ? 2 : 12) == 0) {
+                    tornBlanks += step.startsWith("overwrite-rest commitlog") ? 1 : 0;
+                    cutThePower(random.nextInt(3) == 0);
+                }
             });
             for (int call = 1; call <= calls; call++) {
                 List<String> before = dump(store);
@@ -287,7 +328,9 @@ class PowerCutTest {
     }
 
     private void call(DiskStore store, int call, ChunkId chunk) throws IOException {
-        if (call % 6 == 0) {
+        if (wiping && call % 4 == 0) {
+            LogFixture.wipe(store, DiskFixture.NOON);
+        } else if (call % 6 == 0) {
             // On a nearly full disk the cleaner ends the open segment early.
             disk.setFreeBytes(padded ? LogFixture.TINY_DISK / 4 : Long.MAX_VALUE);
             clean(store);
@@ -331,6 +374,10 @@ class PowerCutTest {
             Map<String, String> values;
             try (DiskStore restarted = LogFixture.reopen(cut)) {
                 assertThat(dump(restarted)).isIn(allowed);
+                if (wiping) {
+                    checkWipe(restarted, cut);
+                    assertThat(dump(restarted)).isIn(allowed);
+                }
                 put(restarted, row(99, 1, "after the cut"));
                 values = values(restarted);
             }
@@ -339,6 +386,23 @@ class PowerCutTest {
             assertThat(notes(cut)).containsExactly("meta.db is missing");
         }
         cuts.clear();
+    }
+
+    private static void checkWipe(DiskStore restarted, Path cut) throws IOException {
+        LogFixture.wipe(restarted, DiskFixture.NOON);
+        Pattern value = Pattern.compile("often replaced \\d+[.\\x00]");
+        assertThat(matches(value, LogFixture.bytesIn(cut)))
+                .as("the values on the disk after a wipe")
+                .isEqualTo(matches(value, String.join(" ", values(restarted).values())));
+        List<String> damage = new ArrayList<>();
+        assertThat(new LogContents(cut, damage).isComplete())
+                .as("a whole log after a wipe: %s", damage)
+                .isTrue();
+        assertThat(done(restarted.checkTables())).isEmpty();
+    }
+
+    private static Set<String> matches(Pattern pattern, String text) {
+        return pattern.matcher(text).results().map(MatchResult::group).collect(Collectors.toSet());
     }
 
     /** The release before the commit log has written it: 300 registers, of which one was removed, and a fast write. */

@@ -15,6 +15,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.List;
 import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -63,6 +64,19 @@ class QuarantineTest {
         lookAfter(Duration.ofDays(2));
         assertThat(root.resolve("quarantine")).isEmptyDirectory();
         assertThat(done(readAll(store, id, SIZE, true)).array()).isEqualTo(randomBytes(SIZE, 1));
+    }
+
+    @Test
+    void theDamagedFileOfARestoredChunkGoesWithThatChunk() throws IOException {
+        stored(store, randomBytes(SIZE, 1));
+        done(store.collect(List.of(id)));
+        done(store.purge(NOON - 1));
+        assertThat(namesIn(root.resolve("quarantine"))).hasSize(2);
+
+        assertThat(done(store.purge(NOON))).isOne();
+        done(store.purge(NOON));
+
+        assertThat(root.resolve("quarantine")).isEmptyDirectory();
     }
 
     @Test

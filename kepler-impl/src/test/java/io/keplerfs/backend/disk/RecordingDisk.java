@@ -8,6 +8,7 @@ import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
 import java.nio.file.Path;
 import java.sql.SQLException;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
@@ -21,6 +22,8 @@ import org.jspecify.annotations.Nullable;
 
 /** A real disk that records its operations. It can fail, wait or be full on request. */
 public final class RecordingDisk implements Disk {
+    private static final int SECTOR_BYTES = 512;
+
     private volatile String reason = "injected";
     private final FileDisk real = new FileDisk(false);
     private final Path root;
@@ -190,6 +193,45 @@ public final class RecordingDisk implements Disk {
             @Override
             public void close() throws IOException {
                 out.close();
+            }
+        };
+    }
+
+    /** A write that spans sectors takes two steps, in changing order, so that a test can cut the power between them. */
+    @Override
+    public InPlace openInPlace(Path file) throws IOException {
+        InPlace inner = real.openInPlace(file);
+        return new InPlace() {
+            @Override
+            public long length() throws IOException {
+                return inner.length();
+            }
+
+            @Override
+            public ByteBuffer read(long offset, int bytes) throws IOException {
+                return inner.read(offset, bytes);
+            }
+
+            @Override
+            public void write(long offset, byte[] bytes) throws IOException {
+                happens("overwrite " + name(file));
+                int head = (int) (SECTOR_BYTES - offset % SECTOR_BYTES);
+                if (head < bytes.length) {
+                    int from = head % 2 == 0 ? 0 : head;
+                    inner.write(offset + from, Arrays.copyOfRange(bytes, from, from == 0 ? head : bytes.length));
+                    mayFail("overwrite-rest " + name(file));
+                }
+                inner.write(offset, bytes);
+            }
+
+            @Override
+            public void force() throws IOException {
+                happens("force " + name(file));
+            }
+
+            @Override
+            public void close() throws IOException {
+                inner.close();
             }
         };
     }

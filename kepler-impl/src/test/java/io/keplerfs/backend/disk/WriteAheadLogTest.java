@@ -74,11 +74,11 @@ class WriteAheadLogTest {
         commitRow();
         guard.run("BEGIN");
         guard.number("SELECT count(*) FROM files");
-        wal.truncate();
+        wal.truncate(0);
         assertThat(wal.sizeBytes()).isPositive();
 
         guard.rollBack();
-        wal.truncate();
+        wal.truncate(0);
         assertThat(wal.sizeBytes()).isZero();
         commitRow();
         assertThat(guard.number("SELECT count(*) FROM files")).isEqualTo(2);

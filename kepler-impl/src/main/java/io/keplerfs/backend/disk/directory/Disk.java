@@ -19,6 +19,9 @@ public interface Disk {
     /** Opens or creates a segment of the commit log, and cuts it to this length. The bytes that stay are then durable. */
     Output append(Path file, long length) throws IOException;
 
+    /** Opens an existing file to overwrite parts of it. An interrupt does not close it. */
+    InPlace openInPlace(Path file) throws IOException;
+
     /** Opens a chunk's file. */
     FileChannel open(Path file) throws IOException;
 
@@ -45,6 +48,19 @@ public interface Disk {
     /** One statement for SQLite. */
     interface SqlStep {
         void run() throws SQLException;
+    }
+
+    /** A file whose bytes are overwritten where they are. Used by one thread at a time. */
+    interface InPlace extends Closeable {
+        long length() throws IOException;
+
+        /** Returns a new buffer with exactly these bytes. */
+        ByteBuffer read(long offset, int bytes) throws IOException;
+
+        void write(long offset, byte[] bytes) throws IOException;
+
+        /** Makes the bytes durable. */
+        void force() throws IOException;
     }
 
     /** A file being written. */

@@ -5,9 +5,11 @@ import com.google.common.cache.CacheLoader;
 import com.google.common.cache.LoadingCache;
 import java.io.File;
 import java.io.IOException;
+import java.io.RandomAccessFile;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
@@ -68,6 +70,14 @@ public final class FileDisk implements Disk {
     }
 
     @Override
+    public InPlace openInPlace(Path file) throws IOException {
+        if (!Files.exists(file)) {
+            throw new NoSuchFileException(file.toString());
+        }
+        return new FileInPlace(new RandomAccessFile(file.toFile(), "rw"), fsync);
+    }
+
+    @Override
     public FileChannel open(Path file) throws IOException {
         return FileChannel.open(file, StandardOpenOption.READ);
     }
@@ -102,6 +112,39 @@ public final class FileDisk implements Disk {
     @Override
     public long totalBytes(Path path) {
         return recentSpace.getUnchecked(path.toFile()).total();
+    }
+
+    private record FileInPlace(RandomAccessFile file, boolean fsync) implements InPlace {
+        @Override
+        public long length() throws IOException {
+            return file.length();
+        }
+
+        @Override
+        public ByteBuffer read(long offset, int bytes) throws IOException {
+            byte[] into = new byte[bytes];
+            file.seek(offset);
+            file.readFully(into);
+            return ByteBuffer.wrap(into);
+        }
+
+        @Override
+        public void write(long offset, byte[] bytes) throws IOException {
+            file.seek(offset);
+            file.write(bytes);
+        }
+
+        @Override
+        public void force() throws IOException {
+            if (fsync) {
+                file.getFD().sync();
+            }
+        }
+
+        @Override
+        public void close() throws IOException {
+            file.close();
+        }
     }
 
     private record ChannelOutput(Path file, FileChannel channel, boolean fsync) implements Output {

@@ -198,6 +198,11 @@ public final class WatchedDisk implements Disk {
     }
 
     @Override
+    public InPlace openInPlace(Path file) throws IOException {
+        return disk.openInPlace(file);
+    }
+
+    @Override
     public FileChannel open(Path file) throws IOException {
         return disk.open(file);
     }

@@ -86,7 +86,12 @@ public sealed interface LogEntry {
      * @param text empty for the text that this number had last
      * @param values numbers, strings and byte arrays
      */
-    record Statement(int number, String text, List<Object> values) implements LogEntry {}
+    record Statement(int number, String text, List<Object> values) implements LogEntry {
+        /** See {@link LogEntry#blank}. */
+        public boolean isBlank() {
+            return text.startsWith("#");
+        }
+    }
 
     /** An addition to one sum of the {@link io.keplerfs.backend.disk.tables.DigestTable}. */
     record DigestChange(int cell, Digest difference) implements LogEntry {}
@@ -132,6 +137,28 @@ public sealed interface LogEntry {
             throw new IllegalStateException(this + " is only read");
         }
         return out.toBuffer();
+    }
+
+    /**
+     * Returns the frame that overwrites a needless entry. It is a statement without values whose text is a row of {@code #}. So
+     * every release reads past it, and none can replay it.
+     */
+    static byte[] blank(LogSpan span) {
+        int textBytes = span.bytes() - FRAME_BYTES - 3;
+        String text = "#".repeat(textBytes - new WireWriter().uint(textBytes).toBytes().length);
+        ByteBuffer body = new Statement(0, text, List.of()).head();
+        if (FRAME_BYTES + body.remaining() < span.bytes()) {
+            // The length of the text takes a byte less than expected, so the number takes one more.
+            body = new Statement(0x80, text, List.of()).head();
+        }
+        if (text.isEmpty() || FRAME_BYTES + body.remaining() != span.bytes()) {
+            throw new IllegalArgumentException("no blank has " + span.bytes() + " bytes");
+        }
+        return ByteBuffer.allocate(span.bytes())
+                .putInt(body.remaining())
+                .putInt(checksum(body, span.position()))
+                .put(body)
+                .array();
     }
 
     private static void writeColumn(WireWriter out, Object value) {

@@ -55,7 +55,11 @@ public final class LogFile implements Closeable {
     }
 
     private LogFile(Path path) throws IOException {
-        this.size = Files.size(path);
+        this(path, Long.MAX_VALUE);
+    }
+
+    private LogFile(Path path, long mostBytes) throws IOException {
+        this.size = Math.min(mostBytes, Files.size(path));
         this.start = path.toString().endsWith(SUFFIX) ? LogSpan.startOf(number(path)) : 0;
         this.channel = FileChannel.open(path, StandardOpenOption.READ);
     }
@@ -96,6 +100,15 @@ public final class LogFile implements Closeable {
             return file.readFrom(file.start == 0 ? Math.max(offset, JOURNAL_HEADER_BYTES) : offset, visitor);
         } catch (MalformedMessageException unknown) {
             throw ofNewerRelease(path, unknown);
+        }
+    }
+
+    /** As {@link #read}, for the first bytes of a segment. The writer may append to it meanwhile. */
+    public static int readFirst(Path segment, long bytes, Visitor visitor) throws IOException {
+        try (LogFile file = new LogFile(segment, bytes)) {
+            return file.readFrom(0, visitor);
+        } catch (MalformedMessageException unknown) {
+            throw ofNewerRelease(segment, unknown);
         }
     }
 

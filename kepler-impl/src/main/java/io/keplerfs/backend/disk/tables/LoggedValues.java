@@ -61,7 +61,7 @@ public final class LoggedValues {
     }
 
     /** The most that a move of the value appends. So a segment of moved values never seems worth cleaning again. */
-    private static int weight(RegisterKey key, LogSpan span) {
+    static int weight(RegisterKey key, LogSpan span) {
         return span.bytes()
                 + MOVE_BYTES
                 + 3 * (key.bucket().length() + key.key().length());

@@ -155,11 +155,14 @@ public final class PendingWriteTable {
         }
     }
 
-    void remove(RegisterKey key, VersionId id) {
-        span(key, id).ifPresent(span -> {
+    /** Returns whether there was a row. */
+    boolean remove(RegisterKey key, VersionId id) {
+        Optional<LogSpan> found = span(key, id);
+        found.ifPresent(span -> {
             sql.update("DELETE FROM intents" + THIS_WRITE, key, id);
             values.release(key, span);
         });
+        return found.isPresent();
     }
 
     private Optional<LogSpan> span(RegisterKey key, VersionId id) {

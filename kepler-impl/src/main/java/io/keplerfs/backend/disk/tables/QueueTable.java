@@ -157,7 +157,7 @@ interface QueueTable extends SqlTable {
                 removed += sql().update(REMOVE_FOR, target, limit - removed);
             }
         }
-        return removed;
+        return deleted(removed);
     }
 
     @Override
@@ -178,11 +178,8 @@ interface QueueTable extends SqlTable {
 
     @Override
     default void dequeue(String kind, byte[] id, NodeId target) {
-        sql().update(
-                        "DELETE FROM replication_queue WHERE kind = ? AND id = ? AND target_node_id = ?",
-                        kind,
-                        id,
-                        target);
+        String statement = "DELETE FROM replication_queue WHERE kind = ? AND id = ? AND target_node_id = ?";
+        deleted(sql().update(statement, kind, id, target));
     }
 
     private static QueueRow fromRow(SqlRow row) throws SQLException {

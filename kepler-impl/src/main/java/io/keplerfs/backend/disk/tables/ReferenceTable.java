@@ -143,7 +143,7 @@ interface ReferenceTable extends SqlTable {
             sql().update("DELETE FROM chunk_refs WHERE chunk_id = ? AND upload_id = ?", chunk, upload);
         }
         noteIfUnreferenced(chunk);
-        return references.size();
+        return deleted(references.size());
     }
 
     /** Notes the time if the chunk has just lost its last live reference. */
@@ -158,7 +158,7 @@ interface ReferenceTable extends SqlTable {
         String statement = "DELETE FROM chunk_refs WHERE (chunk_id, upload_id) IN (SELECT * FROM"
                 + " (SELECT chunk_id, upload_id FROM chunk_refs"
                 + " WHERE state = 'DROPPED' AND since <= ? ORDER BY since, chunk_id, upload_id LIMIT ?))";
-        return sql().update(statement, untilMillis, limit);
+        return deleted(sql().update(statement, untilMillis, limit));
     }
 
     static Reference fromRow(SqlRow row) throws SQLException {

@@ -177,7 +177,8 @@ public record RegisterTable(SqlConnection sql, DigestTable digests, LoggedValues
         change("UPDATE files SET stamp = ?4" + THIS_KEY, key, stamp);
     }
 
-    void put(RegisterRow row, long nowMillis) {
+    /** Returns whether it has replaced a value. */
+    boolean put(RegisterRow row, long nowMillis) {
         // Under a new ballot, the old value does not matter.
         Stored before = cache.row(row.key())
                 .filter(known -> !known.row().accepted().equals(row.accepted()))
@@ -186,6 +187,7 @@ public record RegisterTable(SqlConnection sql, DigestTable digests, LoggedValues
         if (!row.accepted().equals(old.accepted()) || !Arrays.equals(row.value(), old.value())) {
             long stamp = row.accepted().equals(old.accepted()) ? 0 : Math.max(1, StampedRegister.stampAt(nowMillis));
             write(row, log(row, before.span()), before, stamp);
+            return !before.span().isNone();
         } else if (before.exists()
                 && row.listedBytes() == old.listedBytes()
                 && Arrays.equals(row.memory(), old.memory())) {
@@ -194,6 +196,7 @@ public record RegisterTable(SqlConnection sql, DigestTable digests, LoggedValues
         } else {
             write(row, before.span(), before, 0);
         }
+        return false;
     }
 
     private LogSpan log(RegisterRow row, LogSpan replaced) {
@@ -248,12 +251,14 @@ public record RegisterTable(SqlConnection sql, DigestTable digests, LoggedValues
         }
     }
 
-    void remove(RegisterKey key) {
+    /** Returns whether there was a row. */
+    boolean remove(RegisterKey key) {
         Stored stored = findRecent(key);
         if (stored.exists()) {
             digests.registerChanged(DigestCell.of(key), key, stored.row().accepted(), Ballot.ZERO);
             delete(key, stored.span());
         }
+        return stored.exists();
     }
 
     private void delete(RegisterKey key, LogSpan span) {
@@ -261,12 +266,14 @@ public record RegisterTable(SqlConnection sql, DigestTable digests, LoggedValues
         values.release(key, span);
     }
 
-    void setAside(RegisterKey key) {
+    /** Returns whether there was a row. */
+    boolean setAside(RegisterKey key) {
         Stored stored = findRecent(key);
         if (stored.exists()) {
             new AsideTable(sql).put(stored.row());
             remove(key);
         }
+        return stored.exists();
     }
 
     /** Checks the rows above the cursor, and their values in the log. */

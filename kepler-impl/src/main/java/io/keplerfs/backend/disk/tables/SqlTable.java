@@ -12,4 +12,17 @@ public interface SqlTable extends Store.Transaction {
     default SqlConnection sql() {
         return tables().sql();
     }
+
+    /** Every change that drops a key or a value calls this, so that the {@link io.keplerfs.backend.disk.Wiper} overwrites it. */
+    default void noteDeletion() {
+        tables().wipes().noteDeletion(nowMillis());
+    }
+
+    /** As {@link #noteDeletion}, unless this number of deleted rows is 0. Returns the number. */
+    default int deleted(int rows) {
+        if (rows > 0) {
+            noteDeletion();
+        }
+        return rows;
+    }
 }

@@ -112,6 +112,7 @@ public sealed class SqlTransaction implements ChunkTable, ReferenceTable, QueueT
     private boolean replaceDamaged(RegisterRow row, boolean isOriginal) {
         boolean damaged = tables().registers().removeDamaged(row, isOriginal);
         if (damaged) {
+            noteDeletion();
             putRegister(row);
             recountDigests(DigestCell.of(row.key()));
         }
@@ -166,7 +167,9 @@ public sealed class SqlTransaction implements ChunkTable, ReferenceTable, QueueT
 
     @Override
     public void putRegister(RegisterRow row) {
-        changing(row.key()).registers().put(row, nowMillis());
+        if (changing(row.key()).registers().put(row, nowMillis())) {
+            tables().wipes().noteReplacement(row.key(), nowMillis());
+        }
     }
 
     @Override
@@ -186,12 +189,16 @@ public sealed class SqlTransaction implements ChunkTable, ReferenceTable, QueueT
 
     @Override
     public void removeRegister(RegisterKey key) {
-        changing(key).registers().remove(key);
+        if (changing(key).registers().remove(key)) {
+            noteDeletion();
+        }
     }
 
     @Override
     public void setAsideRegister(RegisterKey key) {
-        changing(key).registers().setAside(key);
+        if (changing(key).registers().setAside(key)) {
+            noteDeletion();
+        }
     }
 
     @Override
@@ -201,7 +208,7 @@ public sealed class SqlTransaction implements ChunkTable, ReferenceTable, QueueT
 
     @Override
     public int purgeSetAside(Duration keptFor, boolean olderReleases) {
-        return new AsideTable(tables().sql()).purge(nowMillis(), keptFor, olderReleases);
+        return deleted(new AsideTable(tables().sql()).purge(nowMillis(), keptFor, olderReleases));
     }
 
     @Override
@@ -232,7 +239,9 @@ public sealed class SqlTransaction implements ChunkTable, ReferenceTable, QueueT
 
     @Override
     public void removePendingWrite(RegisterKey key, VersionId id) {
-        changing(key).pendingWrites().remove(key, id);
+        if (changing(key).pendingWrites().remove(key, id)) {
+            noteDeletion();
+        }
     }
 
     @Override

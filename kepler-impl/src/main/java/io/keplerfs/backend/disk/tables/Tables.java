@@ -14,7 +14,8 @@ public record Tables(
         PendingWriteTable pendingWrites,
         SettingTable settings,
         DigestTable digests,
-        LoggedValues values) {
+        LoggedValues values,
+        WipeTable wipes) {
     public static Tables over(SqlConnection sql, OpenSegments segments) {
         return over(sql, segments, new RegisterCache());
     }
@@ -24,7 +25,14 @@ public record Tables(
         LoggedValues values = new LoggedValues(sql, segments);
         DigestTable digests = new DigestTable(sql);
         RegisterTable registers = new RegisterTable(sql, digests, values, cache);
-        return new Tables(sql, registers, new PendingWriteTable(sql, values), new SettingTable(sql), digests, values);
+        return new Tables(
+                sql,
+                registers,
+                new PendingWriteTable(sql, values),
+                new SettingTable(sql),
+                digests,
+                values,
+                new WipeTable(sql));
     }
 
     /** Commits the open transaction, which has all groups of the log before this position. */
@@ -49,6 +57,7 @@ public record Tables(
     public void rollBack() {
         digests.discard();
         values.discard();
+        wipes.discard();
         sql.rollBack();
     }
 }

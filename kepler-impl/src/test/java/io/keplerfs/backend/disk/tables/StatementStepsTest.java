@@ -176,6 +176,17 @@ class StatementStepsTest {
                         "a late page of the feed",
                         t -> assertThat(t.stampedAfter("files", t.stampOf(key), PAGE))
                                 .hasSize(PAGE)),
+                flat("keep the state of the wiper", t -> {
+                    WipeTable wipes = t.tables().wipes();
+                    wipes.create();
+                    wipes.beginPass();
+                    wipes.forget(1);
+                    wipes.demandPass();
+                }),
+                flat("find out whether values are live", t -> {
+                    t.tables().wipes().liveBytes(new LogEntry.Accepted(key, BALLOT, VALUE), LogSpan.NONE);
+                    t.tables().wipes().liveBytes(new LogEntry.Fast(key, LARGE_UPLOAD, BALLOT, VALUE), LogSpan.NONE);
+                }),
                 flat("set a register aside", t -> t.setAsideRegister(key)),
                 flat("a page of rows set aside", t -> t.setAsideAfter(file("aside/", late), PAGE)),
                 flat(

@@ -145,20 +145,19 @@ class QuarantineEndTest {
         return root.resolve("quarantine").resolve(CHUNK.toString());
     }
 
-    private void expectTheRowToGoAndTheFileAMonthLater() {
+    private void expectTheRowToGoAndTheFileWithinADay() {
         pass(Duration.ofHours(3));
         assertThat(state()).isEmpty();
         assertThat(aside()).exists();
 
-        passDays(28);
+        pass(Duration.ofHours(10));
         assertThat(aside()).exists();
-
-        passDays(3);
+        passDays(1);
         assertThat(root.resolve("quarantine")).isEmptyDirectory();
     }
 
     @Test
-    void anUnneededDamagedCopyIsForgottenAfterAnHourAndItsFileAfterAMonth() {
+    void anUnneededDamagedCopyIsForgottenAfterAnHourAndItsFileAfterADay() {
         start(1L, 2L, 3L);
         pass(Duration.ofHours(5));
         assertThat(explained()).contains("a copy is on its way");
@@ -168,7 +167,7 @@ class QuarantineEndTest {
         assertThat(state()).as("not for long enough").contains(ChunkRow.State.QUARANTINE);
         assertThat(explained()).contains("forgotten after");
 
-        expectTheRowToGoAndTheFileAMonthLater();
+        expectTheRowToGoAndTheFileWithinADay();
     }
 
     @Test
@@ -179,7 +178,7 @@ class QuarantineEndTest {
         });
         start(2L, 3L, 4L);
 
-        expectTheRowToGoAndTheFileAMonthLater();
+        expectTheRowToGoAndTheFileWithinADay();
     }
 
     @Test
