@@ -13,9 +13,11 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.function.Predicate;
+import java.util.stream.Collectors;
 
 /**
  * Compares the keys of the rows with the files of a path and with its trash, once. {@link #run} lists the stages. It holds only the hashes
@@ -365,9 +367,16 @@ final class Sweep {
         return entry.modifiedAt().isBefore(expiredBefore);
     }
 
+    /** A reservation is no file. A sweep has left it when it died, or is so late that its move may fail. */
     private void walkTrash(Predicate<FileInfo> chosen, Batch action) throws KeplerException, InterruptedException {
         try {
-            walk(places.trash, chosen, action);
+            walk(places.trash, entry -> UploadTrash.isReservation(entry) || chosen.test(entry), batch -> {
+                Map<Boolean, List<FileInfo>> byReservation =
+                        batch.stream().collect(Collectors.partitioningBy(UploadTrash::isReservation));
+                var unused =
+                        places.erase(kind == Kind.DRY_RUN ? List.of() : byReservation.getOrDefault(true, List.of()));
+                action.run(byReservation.getOrDefault(false, List.of()));
+            });
         } catch (NotFoundException noTrash) {
             if (kind != Kind.DRY_RUN) {
                 throw noTrash;

@@ -23,7 +23,9 @@ import io.keplerfs.inner.UploadPath;
 import io.keplerfs.text.S3Notes;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
+import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 
@@ -41,7 +43,9 @@ import java.util.function.Function;
  *       the entry names an older version, and fails. All other entries stay until they expire, also beside their file.
  * </ol>
  *
- * <p>A node also removes the entry for a delete of the file that names no version. So every delete of a sweep must name one.
+ * <p>A node also removes the entry after a delete of the file that names no version. So every delete of a sweep must name one. Where there
+ * is no entry yet, the sweep puts an empty <i>reservation</i> before it finds the version current, and its copy replaces only that. So a
+ * delete that races with a move either removes the copy, or makes it fail. Anybody may remove a reservation.
  */
 final class UploadTrash {
     /** A copy keeps its S3 grants for its return. This ownership takes their effect away meanwhile. */
@@ -53,6 +57,7 @@ final class UploadTrash {
         void add(String action, String key, Exception cause);
     }
 
+    private static final String RESERVATION = "reserved-by-sweep";
     private static final String MOVED = "moved to the trash";
 
     final Bucket files;
@@ -103,23 +108,53 @@ final class UploadTrash {
 
     /** Moves listed files to the trash, unless their content or their notes have changed since. */
     List<FileInfo> moveIn(List<FileInfo> listed) throws KeplerException {
-        List<Optional<FileInfo>> entries = find(trash, listed);
+        Map<String, FileInfo> entries = reserve(listed);
         List<Optional<FileInfo>> current = find(files, listed);
         List<FileInfo> unchanged = new ArrayList<>();
         List<Copy> copies = new ArrayList<>();
         for (int i = 0; i < listed.size(); i++) {
             FileInfo file = listed.get(i);
-            if (current.get(i).filter(now -> isSame(now, file)).isPresent()) {
-                PutOptions condition = entries.get(i)
-                        .map(entry -> PutOptions.ifMatch(entry.etag()))
-                        .orElse(PutOptions.ifAbsent());
+            FileInfo entry = entries.get(file.key());
+            if (entry != null && current.get(i).filter(now -> isSame(now, file)).isPresent()) {
                 unchanged.add(file);
-                copies.add(new Copy(Piece.of(file), file.key(), condition));
+                copies.add(new Copy(Piece.of(file), file.key(), PutOptions.ifMatch(entry.etag())));
             }
         }
         List<Optional<KeplerException>> outcomes =
                 copy(trash, copies).stream().map(CopyResult::failure).toList();
-        return deleteIfSame(succeeded(unchanged, outcomes, MOVED));
+        List<FileInfo> copied = succeeded(unchanged, outcomes, MOVED);
+        copied.forEach(file -> entries.remove(file.key()));
+        var unused = erase(
+                entries.values().stream().filter(UploadTrash::isReservation).toList());
+        return deleteIfSame(copied);
+    }
+
+    /** Returns the entry of each key, or a new reservation. A key for which that has failed is missing. */
+    private Map<String, FileInfo> reserve(List<FileInfo> listed) throws KeplerException {
+        PutOptions options = PutOptions.ifAbsent().withNotes(Notes.NONE.with(RESERVATION, "true"));
+        List<Optional<FileInfo>> found = find(trash, listed);
+        List<CompletableFuture<FileInfo>> answers = new ArrayList<>();
+        for (int i = 0; i < listed.size(); i++) {
+            String key = listed.get(i).key();
+            answers.add(found.get(i)
+                    .map(CompletableFuture::completedFuture)
+                    .orElseGet(() -> trash.putAsync(key, new byte[0], options)));
+        }
+        Map<String, FileInfo> entries = new TreeMap<>();
+        for (int i = 0; i < listed.size(); i++) {
+            try {
+                entries.put(listed.get(i).key(), Waiting.forResult(answers.get(i)));
+            } catch (PreconditionFailedException takenByAnotherSweep) {
+                // That one moves the file.
+            } catch (KeplerException failure) {
+                fail(MOVED, listed.get(i), failure);
+            }
+        }
+        return entries;
+    }
+
+    static boolean isReservation(FileInfo entry) {
+        return entry.sizeBytes() == 0 && entry.notes().pairs().containsKey(RESERVATION);
     }
 
     /** A file that is refused although it looks unchanged has notes that this caller may not see. So the second attempt leaves those out. */

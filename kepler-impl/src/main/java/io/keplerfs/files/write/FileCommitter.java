@@ -215,35 +215,36 @@ public record FileCommitter(
         DeleteOptions options = mustReachOwners(asked.durability()) ? asked.withDurability(Durability.QUORUM) : asked;
         return findBucket(bucket, asked.durability(), call.left())
                 .thenCompose(record -> delete(record.registerOf(bucket, key), options, version, call, call.left()))
-                .thenCompose(existed ->
-                        deleteFromTrash(bucket, key, options, version, call).thenApply(gone -> existed));
+                .thenCompose(existed -> deleteFromTrash(bucket, key, options, existed, version, call)
+                        .thenApply(gone -> existed));
     }
 
     /**
      * Whoever deletes a key also means its copy in the trash of uploads. A delete that names a version does not, because the sweeps of
-     * every release end a move with one. Only the cache is asked, so other buckets pay nothing. It has the trash on each node that has seen
-     * its creation or has served a sweeper. A trash with a policy keeps its copy, because the gateways have not checked that policy.
+     * every release end a move with one. A trash with a policy keeps its copy, because the gateways have not checked that policy. The
+     * owners are asked for an unknown trash only if the file was missing, or if this node has no copies of the records.
      */
     private CompletableFuture<Boolean> deleteFromTrash(
-            String bucket, String key, DeleteOptions options, VersionId version, CallContext call) {
+            String bucket, String key, DeleteOptions options, boolean existed, VersionId version, CallContext call) {
         UploadPath swept = new UploadPath(bucket, "");
-        Optional<BucketRecord> trash = buckets.whole(swept.trash())
-                .filter(record -> bucket.equals(record.settings().notes().get(UploadPath.TRASH_MARK)))
-                .filter(record -> !record.settings().notes().containsKey(S3Notes.POLICY));
-        if (trash.isEmpty()
-                || !swept.covers(key)
+        if (!swept.covers(key)
                 || options.ifMatch().isPresent()
                 || options.ifTag().isPresent()) {
             return completedFuture(false);
         }
-        DeleteOptions plain = DeleteOptions.defaults()
-                .withDurability(trash.get().keepsVersions() ? Durability.QUORUM : options.durability());
-        return delete(
-                        trash.get().registerOf(swept.trash(), key),
-                        options.isRetry() ? plain.retryOf(version) : plain.withVersion(version),
-                        version,
-                        call,
-                        call.left())
+        boolean asksOwners = options.durability() != Durability.FAST && (!existed || views.isOutside());
+        Function<BucketRecord, CompletableFuture<Boolean>> deleteCopy = trash -> {
+            DeleteOptions plain = DeleteOptions.defaults()
+                    .withDurability(trash.keepsVersions() ? Durability.QUORUM : options.durability());
+            DeleteOptions same = options.isRetry() ? plain.retryOf(version) : plain.withVersion(version);
+            return delete(trash.registerOf(swept.trash(), key), same, version, call, call.left());
+        };
+        return buckets.findRare(swept.trash(), asksOwners, call.left())
+                .thenCompose(found -> found.filter(
+                                trash -> bucket.equals(trash.settings().notes().get(UploadPath.TRASH_MARK)))
+                        .filter(trash -> !trash.settings().notes().containsKey(S3Notes.POLICY))
+                        .map(deleteCopy)
+                        .orElseGet(() -> completedFuture(false)))
                 .exceptionallyCompose(thrown -> Waiting.unwrap(thrown) instanceof NotFoundException
                         ? completedFuture(false)
                         : failedFuture(new IndeterminateException(

@@ -85,6 +85,9 @@ final class ErasureLaws {
     }
 
     private static boolean hasVersion(Bucket bucket, String key) throws KeplerException {
-        return bucket.versions().find(key, Optional.empty()).isPresent();
+        return bucket.versions()
+                .find(key, Optional.empty())
+                .filter(newest -> newest.marker() || UploadLaws.hasContent(newest.file()))
+                .isPresent();
     }
 }

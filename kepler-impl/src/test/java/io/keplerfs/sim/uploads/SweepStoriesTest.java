@@ -58,6 +58,7 @@ class SweepStoriesTest {
     /** Each runs once, before the next request with its name. */
     private final Map<String, SimThreads.Work<?>> before = new HashMap<>();
 
+    private WholeNode node;
     private KeplerCluster cluster;
     private Bucket files;
     private Bucket trash;
@@ -70,7 +71,7 @@ class SweepStoriesTest {
 
     @BeforeEach
     void startNode() {
-        WholeNode node = world.newNode(true);
+        node = world.newNode(true);
         node.start();
         world.require(() -> node.ownership() != null, ofMinutes(1), "the node founds no cluster");
         cluster = world.threads.carried(node.cluster(), (target, method, arguments) -> {
@@ -671,6 +672,55 @@ class SweepStoriesTest {
     @ValueSource(strings = {"", "documents/", "documents", "other/4/", "files/documents/4/"})
     void anErasureMustBeBelowThePath(String target) {
         assertThatThrownBy(() -> sweeper.orderErasure(target)).hasMessageContaining("below files/documents/");
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"findAsync", "copyBatchAsync", "deleteBatchAsync"})
+    void aDeleteThatRacesWithAMoveLeavesNothingInTheTrash(String request) {
+        keepVersionsAndHolds();
+        oneFileLosesItsRow();
+        afterQuery = () -> before.put(request, () -> files.delete("documents/unused"));
+
+        assertThat(call(sweeper::sweep).trashed()).isZero();
+
+        assertThat(in(files)).containsExactly("used");
+        assertThat(in(trash)).isEmpty();
+    }
+
+    @Test
+    void theReservationOfAnInterruptedMoveNeverBecomesAFile() {
+        oneFileLosesItsRow();
+        before.put("copyBatchAsync", () -> {
+            throw new UnavailableException("the test has lost a request");
+        });
+        call(sweeper::sweep);
+        assertThat(in(trash)).containsExactly("unused");
+        FileInfo file = call(() -> files.find("documents/unused")).orElseThrow();
+        call(() -> files.delete(file.key(), DeleteOptions.ifMatch(file.etag())));
+        name("used", "unused");
+
+        assertThat(call(sweeper::sweep).missingKeys()).containsExactly("documents/unused");
+
+        assertThat(in(trash)).isEmpty();
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void aNodeThatHasJustStartedDeletesFromTheTrashToo(boolean isStoredAgain) {
+        oneFileLosesItsRow();
+        call(sweeper::sweep);
+        if (isStoredAgain) {
+            store("unused");
+        }
+        node.kill();
+        node.start();
+        world.require(node::isServing, ofMinutes(1), "the node does not return");
+        world.pass(ofSeconds(20));
+        KeplerCluster restarted = world.threads.blocking(node.cluster());
+
+        call(() -> restarted.bucket("files").delete("documents/unused"));
+
+        assertThat(in(restarted.bucket(trash.name()))).isEmpty();
     }
 
     @Test

@@ -26,6 +26,7 @@ import java.util.function.BooleanSupplier;
  *   <li>No file that a row has named within {@code keep} is gone for good. A row that returns and goes again while its file is in the trash
  *       does not count, because no sweep may have seen it (docs/reference/known-limitations.md#l60).
  *   <li>No sweep touches a file outside its path, a held one, or one whose row has never changed.
+ *   <li>A delete leaves no copy in the trash, also if it races with a move.
  *   <li>An erasure takes no file whose row exists or comes within {@code after}. {@link ErasureLaws} says which others it takes.
  *   <li>In the end each row has its file, with content, type and metadata. Every other file is gone, at the latest after a confirmation.
  *       {@link LedgerLaws} says which need none, and which must wait for it.
@@ -43,6 +44,9 @@ final class UploadLaws {
 
         /** Whether a row has named it without a gap since a time at which it was safe. */
         boolean isInUse;
+
+        /** Whether the application has deleted it itself. */
+        boolean isDeleted;
     }
 
     final ErasureLaws erasures = new ErasureLaws();
@@ -52,6 +56,7 @@ final class UploadLaws {
     private final BooleanSupplier isExcused;
     private final long keepNanos;
     private final Map<String, Upload> uploads = new TreeMap<>();
+    private final Set<String> withoutCopy = new TreeSet<>();
     private final Map<String, String> untouchable = new TreeMap<>();
 
     /** @param keepNanos 0 if wrong clocks can make the trash expire at once */
@@ -92,6 +97,20 @@ final class UploadLaws {
         uploads.get(key).safeUntilNanos = 0;
     }
 
+    void isDeleted(String key) {
+        uploads.get(key).isDeleted = true;
+    }
+
+    /** The delete has returned, so no copy may appear in the trash any more. */
+    void hasNoCopy(String key) {
+        withoutCopy.add(key);
+    }
+
+    /** No file of the application is empty, and a reservation in the trash is. */
+    static boolean hasContent(FileInfo file) {
+        return file.sizeBytes() > 0;
+    }
+
     void mayGo(String key) {
         untouchable.remove(key);
     }
@@ -108,7 +127,11 @@ final class UploadLaws {
         Set<String> named = database.keys();
         Map<String, String> staying = new TreeMap<>(untouchable);
         Map<String, FileInfo> live = list(cluster.bucket(UploadsWorkload.BUCKET));
-        Map<String, FileInfo> trash = list(cluster.bucket(TRASH));
+        Set<String> deleted = new TreeSet<>(withoutCopy);
+        Map<String, FileInfo> trash = new TreeMap<>(list(cluster.bucket(TRASH)));
+        trash.values().removeIf(entry -> !hasContent(entry));
+        deleted.retainAll(trash.keySet());
+        require(deleted.isEmpty(), "the trash has a copy of the deleted " + deleted);
         for (String key : List.copyOf(uploads.keySet())) {
             Upload upload = uploads.get(key);
             if (named.contains(key) && live.containsKey(key) && !trash.containsKey(key)) {
@@ -127,7 +150,7 @@ final class UploadLaws {
 
     private boolean mustExist(String key) {
         Upload upload = uploads.get(key);
-        return upload.isInUse || (!erasures.mayTake(key) && now() < upload.safeUntilNanos);
+        return !upload.isDeleted && (upload.isInUse || (!erasures.mayTake(key) && now() < upload.safeUntilNanos));
     }
 
     /** A file may change places between two lookups. */
@@ -154,7 +177,7 @@ final class UploadLaws {
                                 && file.get().metadata().equals(Map.of("of", key)),
                         key + " has lost its description");
             } else {
-                require(!uploads.get(key).isInUse, key + " has not come back");
+                require(!uploads.get(key).isInUse || uploads.get(key).isDeleted, key + " has not come back");
                 require(!cluster.bucket(TRASH).exists(key), key + " stays in the trash");
             }
         }

@@ -5,6 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import com.google.common.reflect.Reflection;
 import io.keplerfs.Bucket;
 import io.keplerfs.BucketSettings;
+import io.keplerfs.Copy;
 import io.keplerfs.Deletion;
 import io.keplerfs.FileInfo;
 import io.keplerfs.Hold;
@@ -501,6 +502,9 @@ public final class UploadsWorkload implements Workload {
 
     /** Lets the application write one of its own keys again, and name it, just when a sweep is about to delete the file. */
     void beforeBatch(List<?> batch) {
+        if (batch.get(0) instanceof Copy copy && copy.source().bucket().equals(BUCKET) && world.oneIn(6)) {
+            deleteBesideMove(copy.key());
+        }
         if (!(batch.get(0) instanceof Deletion deletion)
                 || !deletion.key().matches("documents/\\d+")
                 || !world.oneIn(4)
@@ -515,6 +519,20 @@ public final class UploadsWorkload implements Workload {
             change("put beside a sweep", () -> database.rows.put(world.random.nextInt(ROWS), List.of(deletion.key())));
         } catch (KeplerException failure) {
             world.count("failed put beside a sweep");
+        }
+    }
+
+    /** A file that a row names could be on its way back from the trash. */
+    private void deleteBesideMove(String key) {
+        if (key.matches("documents/\\d+") && !database.keys().contains(key) && writtenAgain.add(key)) {
+            try {
+                laws.isDeleted(key);
+                connect().bucket(BUCKET).delete(key);
+                laws.hasNoCopy(key);
+                world.count("delete beside a move");
+            } catch (KeplerException failure) {
+                world.count("failed delete beside a move");
+            }
         }
     }
 
