@@ -6,6 +6,7 @@ import java.time.Duration;
 import java.util.Collection;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 
 /**
@@ -24,8 +25,20 @@ public final class SweptPath implements AutoCloseable {
         /** A download has not found this file. Returns whether it is back from the trash within the timeout. */
         boolean awaitReturn(String key, Duration timeout) throws KeplerException, InterruptedException;
 
+        /** Whether rows name keys below the path, although the cluster has no ledger, and no file there or in the trash. It may run the query. */
+        boolean lacksAllFiles() throws KeplerException, InterruptedException;
+
         /** Stores the order to erase the files there that no row names. */
         Erasure orderErasure(String keyOrFolder) throws KeplerException;
+    }
+
+    /** Says whether this cluster is the one that has the files of a path. Thread-safe. */
+    public interface Verdict {
+        /** Why the cluster may be another one. Empty if there is no doubt. */
+        Optional<String> obstacle();
+
+        /** Completes when the obstacle no longer stands for a check that has yet to end. */
+        CompletableFuture<Boolean> decided();
     }
 
     /** An order that is stored. */
@@ -48,6 +61,11 @@ public final class SweptPath implements AutoCloseable {
         }
 
         @Override
+        public boolean lacksAllFiles() {
+            return false;
+        }
+
+        @Override
         public Erasure orderErasure(String keyOrFolder) {
             throw new IllegalStateException(
                     "the sweeper of this path is not running. Erase files once the application has started");
@@ -60,17 +78,20 @@ public final class SweptPath implements AutoCloseable {
     private final UploadPath path;
     private final Listener listener;
     private final boolean hasSweeper;
+    private final Optional<Verdict> verdict;
 
-    private SweptPath(KeplerCluster cluster, UploadPath path, Listener listener, boolean hasSweeper) {
+    /** @param verdict only a reservation has one */
+    private SweptPath(KeplerCluster cluster, UploadPath path, Listener listener, Optional<Verdict> verdict) {
         this.cluster = cluster;
         this.path = path;
         this.listener = listener;
-        this.hasSweeper = hasSweeper;
+        this.hasSweeper = verdict.isEmpty();
+        this.verdict = verdict;
     }
 
     /** Protects the files of a path before its sweeper starts, and after that has stopped. */
-    public static SweptPath reserve(KeplerCluster cluster, UploadPath path) {
-        SweptPath reserved = new SweptPath(cluster, path, NO_SWEEPER, false);
+    public static SweptPath reserve(KeplerCluster cluster, UploadPath path, Verdict verdict) {
+        SweptPath reserved = new SweptPath(cluster, path, NO_SWEEPER, Optional.of(verdict));
         ALL.add(reserved);
         return reserved;
     }
@@ -86,18 +107,27 @@ public final class SweptPath implements AutoCloseable {
                 path.requireApartFrom(other.path);
             }
         }
-        SweptPath swept = new SweptPath(cluster, path, listener, true);
+        SweptPath swept = new SweptPath(cluster, path, listener, Optional.empty());
         ALL.add(swept);
         return swept;
     }
 
     /** Empty if no sweep decides about this file. It asks no cluster unless this process sweeps such a path through another object. */
     public static Optional<Listener> find(KeplerCluster cluster, String bucket, String key) {
-        return find(cluster, bucket, key, true).or(() -> find(cluster, bucket, key, false));
+        return find(cluster, bucket, key, true)
+                .or(() -> find(cluster, bucket, key, false))
+                .map(one -> one.listener);
+    }
+
+    /** The verdict about the path of this file, if the settings have that path. Empty while no path is in doubt. */
+    public static Optional<Verdict> verdictOn(KeplerCluster cluster, String bucket, String key) {
+        boolean isAnyInDoubt = ALL.stream()
+                .anyMatch(one -> one.verdict.flatMap(Verdict::obstacle).isPresent());
+        return isAnyInDoubt ? find(cluster, bucket, key, false).flatMap(one -> one.verdict) : Optional.empty();
     }
 
     @SuppressWarnings("ReferenceEquality") // a proxy may pass equals on to its target
-    private static Optional<Listener> find(KeplerCluster cluster, String bucket, String key, boolean hasSweeper) {
+    private static Optional<SweptPath> find(KeplerCluster cluster, String bucket, String key, boolean hasSweeper) {
         List<SweptPath> covering = ALL.stream()
                 .filter(one -> one.hasSweeper == hasSweeper && one.path.covers(bucket, key))
                 .toList();
@@ -106,8 +136,7 @@ public final class SweptPath implements AutoCloseable {
                 .findFirst()
                 .or(() -> covering.stream()
                         .filter(one -> one.mayShareBucketWith(cluster))
-                        .findFirst())
-                .map(one -> one.listener);
+                        .findFirst());
     }
 
     /** Two objects may stand for one cluster, as a proxy and its target do. In doubt they do, so that the file stays. */

@@ -109,6 +109,11 @@ final class StoredKeys {
         return loaded;
     }
 
+    /** Whether there is any piece, also of another query. */
+    boolean exists() throws KeplerException {
+        return UploadTrash.hasFile(trash, folder, key -> true);
+    }
+
     /** Lists a folder of a trash that may not exist. */
     static List<FileInfo> list(Bucket trash, String folder) throws KeplerException {
         List<FileInfo> found = new ArrayList<>();

@@ -98,6 +98,7 @@ final class Sweep {
     private final Instant expiredBefore;
     private final Instant began;
     private final boolean isTrusted;
+    private boolean keepsLedger;
     private long filesInUse;
     private long expired;
 
@@ -127,7 +128,7 @@ final class Sweep {
             List<ErasureOrder> orders = kind == Kind.READING ? List.of() : loadOrders();
             StoredKeys ledger = StoredKeys.ledger(settings);
             KeysInUse seen = ledger.load(claim);
-            KeysInUse keys = readInto(ledger);
+            KeysInUse keys = readInto(ledger, seen);
             if (kind != Kind.READING) {
                 restore(keys, seen, orders);
             }
@@ -145,6 +146,8 @@ final class Sweep {
             }
             if (kind.isWholeSweep()) {
                 findMissing(keys);
+            }
+            if (kind.isWholeSweep() && keepsLedger) {
                 // A key that has neither a row nor a file is of no more use.
                 var unused = write(() -> ledger.replaceWith(KeysInUse.union(List.of(keys, seen.marked()))));
             }
@@ -166,7 +169,7 @@ final class Sweep {
         return orders;
     }
 
-    private KeysInUse readInto(StoredKeys ledger)
+    private KeysInUse readInto(StoredKeys ledger, KeysInUse seen)
             throws UnreadableKeysException, KeplerException, InterruptedException {
         Instant asked = clock.now();
         KeysInUse keys;
@@ -177,7 +180,9 @@ final class Sweep {
             throw failure;
         }
         Duration took = Duration.between(asked, clock.now()).abs();
-        claim.hasRead(asked, took, write(() -> ledger.add(keys)));
+        // A ledger tells the next start that this cluster has had the files of the rows. So it begins only with a file.
+        keepsLedger = !seen.isEmpty() || keys.isEmpty() || places.hasFile(path);
+        claim.hasRead(asked, took, !keepsLedger || write(() -> ledger.add(keys)));
         return keys;
     }
 

@@ -9,6 +9,7 @@ import io.keplerfs.inner.SweptPath;
 import io.keplerfs.inner.UploadPath;
 import io.keplerfs.text.Escapes;
 import java.lang.System.Logger.Level;
+import java.sql.SQLException;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -84,6 +85,28 @@ final class SweepSchedule {
     /** The next step finds the order once it is committed. */
     SweptPath.Erasure orderErasure(String keyOrFolder) throws KeplerException {
         return erasures.order(keyOrFolder);
+    }
+
+    /** See {@link SweptPath.Listener#lacksAllFiles}. A table that a migration has yet to create has no rows. */
+    boolean lacksAllFiles() throws KeplerException, InterruptedException {
+        UploadTrash places = new UploadTrash(settings.cluster(), settings.path(), (action, key, cause) -> {});
+        try {
+            if (places.hasFile(settings.path()) || StoredKeys.ledger(settings).exists()) {
+                return false;
+            }
+            // Another instance may have stored the first file meanwhile.
+            return !KeysInUse.read(settings.keys(), settings.path()::covers).isEmpty()
+                    && !places.hasFile(settings.path());
+        } catch (ForbiddenException cannotSweep) {
+            return false; // Its health says so, and it may still be allowed to serve the files.
+        } catch (KeplerException | InterruptedException failure) {
+            throw failure;
+        } catch (Exception failure) {
+            if (failure instanceof SQLException refused && SqlErrors.isMissingTable(refused)) {
+                return false;
+            }
+            throw new UnavailableException(UploadPath.withoutName(String.valueOf(failure.getMessage())), failure);
+        }
     }
 
     /** The reading that follows merges the pieces of such calls. */

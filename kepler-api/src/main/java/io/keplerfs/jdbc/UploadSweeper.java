@@ -194,6 +194,11 @@ public final class UploadSweeper implements AutoCloseable {
         }
 
         @Override
+        public boolean lacksAllFiles() throws KeplerException, InterruptedException {
+            return schedule.lacksAllFiles();
+        }
+
+        @Override
         public SweptPath.Erasure orderErasure(String keyOrFolder) throws KeplerException {
             SweptPath.Erasure order = schedule.orderErasure(keyOrFolder);
             return isCommit -> {

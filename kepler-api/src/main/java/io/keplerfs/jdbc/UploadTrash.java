@@ -12,6 +12,8 @@ import io.keplerfs.FileInfo;
 import io.keplerfs.ForbiddenException;
 import io.keplerfs.KeplerCluster;
 import io.keplerfs.KeplerException;
+import io.keplerfs.ListOptions;
+import io.keplerfs.ListPage;
 import io.keplerfs.NotFoundException;
 import io.keplerfs.Notes;
 import io.keplerfs.Piece;
@@ -28,6 +30,7 @@ import java.util.Optional;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
+import java.util.function.Predicate;
 
 /**
  * Moves batches of files between a bucket and its trash, which is a bucket of its own with the same keys. Each method returns the files
@@ -59,6 +62,9 @@ final class UploadTrash {
 
     private static final String RESERVATION = "reserved-by-sweep";
     private static final String MOVED = "moved to the trash";
+
+    /** The first file nearly always answers whether there is one. */
+    private static final int FILES_PER_LOOK = 16;
 
     final Bucket files;
     final Bucket trash;
@@ -104,6 +110,29 @@ final class UploadTrash {
     private static BucketSettings withGuards(BucketSettings settings, String encryption) {
         BucketSettings closed = settings.withNote(S3Notes.OWNERSHIP, IGNORES_GRANTS);
         return encryption.isEmpty() ? closed : closed.withNote(S3Notes.ENCRYPTION, encryption);
+    }
+
+    /** Whether the path has any file, in the bucket or in the trash. */
+    boolean hasFile(UploadPath path) throws KeplerException {
+        Predicate<String> isFile = key -> path.covers(key) && !key.endsWith("/");
+        return hasFile(files, path.prefix(), isFile) || hasFile(trash, path.prefix(), isFile);
+    }
+
+    /** A bucket that does not exist has none. */
+    static boolean hasFile(Bucket bucket, String prefix, Predicate<String> counts) throws KeplerException {
+        ListOptions first = ListOptions.prefix(prefix).withPageSize(FILES_PER_LOOK);
+        try {
+            for (Optional<ListOptions> next = Optional.of(first); next.isPresent(); ) {
+                ListPage page = bucket.listPage(next.get());
+                if (page.files().stream().map(FileInfo::key).anyMatch(counts)) {
+                    return true;
+                }
+                next = page.next().map(first::withAfter);
+            }
+            return false;
+        } catch (NotFoundException noBucket) {
+            return false;
+        }
     }
 
     /** Moves listed files to the trash, unless their content or their notes have changed since. */

@@ -68,10 +68,16 @@ public final class Provisioning implements AutoCloseable {
     private volatile boolean closed;
     private volatile String lastFailure = "";
     private volatile Supplier<Optional<String>> restore = Optional::empty;
+    private volatile Supplier<Optional<String>> further = Optional::empty;
 
     /** Creates nothing while there is a reason, because an empty bucket would hide that its files are still to be restored. */
     void waitWhile(Supplier<Optional<String>> reason) {
         restore = reason;
+    }
+
+    /** Lets {@link #obstacle} also name what else the application lacks, once everything is created. */
+    public void alsoReport(Supplier<Optional<String>> obstacle) {
+        further = obstacle;
     }
 
     public void addBuckets(KeplerCluster cluster, List<String> names) {
@@ -144,7 +150,7 @@ public final class Provisioning implements AutoCloseable {
         List<String> names = missing.stream().map(Step::name).toList();
         return restore.get()
                 .or(() -> names.isEmpty()
-                        ? Optional.empty()
+                        ? further.get()
                         : Optional.of("waiting until these are created: " + String.join(", ", names) + lastFailure));
     }
 

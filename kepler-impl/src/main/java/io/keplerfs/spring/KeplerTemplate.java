@@ -122,6 +122,7 @@ public class KeplerTemplate {
             options = options.withMetadata(ContentHeaders.FILE_NAME, FileNames.sanitize(name, MAX_DOWNLOAD_NAME_BYTES));
         }
         try {
+            requireRightCluster(bucket.name(), key);
             FileInfo stored = bucket.put(key, content, options);
             tellSweeper(bucket, stored.key());
             return stored;
@@ -161,6 +162,7 @@ public class KeplerTemplate {
      * as that of a row which has lived for seconds. If the cluster cannot be told, the log says so, and the file may stay as unclaimed.
      *
      * @param key if it is null, as for a row without a file, the call does nothing
+     * @throws UncheckedIOException if this cluster lacks all files that the rows name
      * @throws IllegalStateException if the file is below no path of {@code kepler.uploads}, or of a running {@link
      *     io.keplerfs.jdbc.UploadSweeper}
      */
@@ -174,6 +176,11 @@ public class KeplerTemplate {
                                 "cannot delete " + bucket.name() + "/" + Escapes.visible(key)
                                         + " after the commit, because only the database knows whether a row still names it. Add its folder to"
                                         + " kepler.uploads, or call Bucket.delete yourself after the commit. See docs/java/uploads.md"));
+        try {
+            requireRightCluster(bucket.name(), key);
+        } catch (KeplerException failure) {
+            throw new UncheckedIOException(failure);
+        }
         if (isInTransaction()) {
             TransactionFiles.current(KeplerTemplate::addToLedger).hasGivenUp(sweeper, key);
         } else {
@@ -200,6 +207,7 @@ public class KeplerTemplate {
                                         + Escapes.visible(UploadPath.withoutName(keyOrFolder))
                                         + ", because no query says which of its files are in use. Add its folder to kepler.uploads, or call Bucket.delete"));
         try {
+            requireRightCluster(bucket.name(), keyOrFolder);
             SweptPath.Erasure order = sweeper.orderErasure(keyOrFolder);
             if (isInTransaction()) {
                 TransactionFiles.current(KeplerTemplate::addToLedger).hasOrdered(isCommit -> end(order, isCommit));
@@ -235,6 +243,19 @@ public class KeplerTemplate {
         }
     }
 
+    /** One upload or one entry of the ledger would make an empty cluster look like the one that has the files of the rows. */
+    private void requireRightCluster(String bucket, String key) throws KeplerException {
+        Optional<SweptPath.Verdict> verdict = SweptPath.verdictOn(cluster, bucket, key);
+        if (verdict.flatMap(SweptPath.Verdict::obstacle).isPresent()) {
+            var unused = HealthReport.within(
+                    GetOptions.defaults().timeout(), verdict.get().decided(), false);
+        }
+        Optional<String> obstacle = verdict.flatMap(SweptPath.Verdict::obstacle);
+        if (obstacle.isPresent()) {
+            throw new UnavailableException(obstacle.get());
+        }
+    }
+
     private Optional<SweptPath.Listener> sweeperOf(Bucket bucket, String key) {
         return SweptPath.find(cluster, bucket.name(), key);
     }
@@ -248,6 +269,7 @@ public class KeplerTemplate {
      * the client mode. See {@link AccessKeys#signUpload}.
      */
     public URI signUpload(String bucket, String key, long maxBytes, Duration lifetime) throws KeplerException {
+        requireRightCluster(bucket, key);
         SweptPath.find(cluster, bucket, key).ifPresent(SweptPath.Listener::requestReading);
         return ClusterAdmin.of(cluster).accessKeys().signUpload(bucket, key, maxBytes, lifetime);
     }
@@ -290,6 +312,7 @@ public class KeplerTemplate {
         try {
             return bucket.snapshot(key, options);
         } catch (NotFoundException missing) {
+            requireRightCluster(bucket.name(), key);
             if (!comesBack(bucket, key, options.timeout())) {
                 throw missing;
             }

@@ -62,7 +62,7 @@ final class PropertyNames {
                     UploadSettings.ROOT,
                     Map.class,
                     "",
-                    "Folders whose files stay while a row names them, as `kepler.uploads.NAME.FIELD` with `path`, `keys`, `after`, `keep` and `trust-keys`"),
+                    "Folders whose files stay while a row names them, as `kepler.uploads.NAME.FIELD` with `path`, `keys`, `after`, `keep`, `trust-keys` and `accept-loss`"),
             new Own("expiry.files", List.class, "", "Expiry rules to set at the start, such as `exports/tmp/=2h`"),
             new Own("expiry.old-versions", List.class, "", "Expiry rules for old versions, to set at the start"),
             new Own("expiry.uploads", List.class, "", "Expiry rules for unfinished uploads, to set at the start"),

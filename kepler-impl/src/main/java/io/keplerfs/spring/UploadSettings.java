@@ -27,10 +27,11 @@ record UploadSettings(
         String keys,
         Optional<Duration> after,
         Optional<Duration> keep,
-        boolean trustsKeys) {
+        boolean trustsKeys,
+        boolean acceptsLoss) {
     static final String ROOT = "uploads";
 
-    private static final List<String> FIELDS = List.of("path", "keys", "after", "keep", "trustkeys");
+    private static final List<String> FIELDS = List.of("path", "keys", "after", "keep", "trustkeys", "acceptloss");
 
     /** Returns the entries by name. It refuses all that it can without a database. */
     static Map<String, UploadSettings> all(KeplerProperties properties) {
@@ -46,7 +47,7 @@ record UploadSettings(
             } else if (parts.length < 2 || !FIELDS.contains(plain(parts[1]))) {
                 throw new SetupException(
                         KeplerProperties.PREFIX + ROOT + "." + key + " is no property of KeplerFS",
-                        "Write kepler.uploads.NAME.FIELD, where FIELD is path, keys, after, keep or trust-keys, and has one value."
+                        "Write kepler.uploads.NAME.FIELD, where FIELD is path, keys, after, keep, trust-keys or accept-loss, and has one value."
                                 + " Join several queries with UNION ALL");
             } else if (!parts[0].matches("[A-Za-z0-9][\\w-]*")) {
                 throw new SetupException(
@@ -111,7 +112,8 @@ record UploadSettings(
                                 "a query for every key in use, such as SELECT file_key FROM document")),
                 properties.get(property + ".after", TimeText::age),
                 properties.get(property + ".keep", TimeText::age),
-                properties.get(property + ".trust-keys", Boolean.class).orElse(false));
+                properties.get(property + ".trust-keys", Boolean.class).orElse(false),
+                properties.get(property + ".accept-loss", Boolean.class).orElse(false));
     }
 
     private static SetupException missing(String property, String value) {

@@ -1,14 +1,21 @@
 package io.keplerfs.spring;
 
 import io.keplerfs.KeplerCluster;
+import io.keplerfs.KeplerNode;
+import io.keplerfs.files.EmbeddedCluster;
 import io.keplerfs.inner.SweptPath;
+import io.keplerfs.inner.UploadPath;
 import io.keplerfs.jdbc.UploadSweeper;
-import java.util.ArrayList;
+import io.keplerfs.node.Provisioning;
+import io.keplerfs.spring.sweeps.LossCheck;
+import io.keplerfs.work.IsolatedThreads;
+import java.time.Duration;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.TreeMap;
+import java.util.concurrent.CopyOnWriteArrayList;
 import javax.sql.DataSource;
 import org.springframework.beans.factory.NoSuchBeanDefinitionException;
 import org.springframework.beans.factory.NoUniqueBeanDefinitionException;
@@ -24,11 +31,18 @@ import org.springframework.context.SmartLifecycle;
 final class UploadSweeps implements SmartLifecycle, AutoCloseable {
     static final String BEAN_SUFFIX = "UploadSweeper";
 
+    /** A cluster that answers has its verdict by the end of the start, unless the query is slow. */
+    private static final Duration BRIEF_WAIT = Duration.ofSeconds(1);
+
     private final KeplerProperties properties;
     private final ObjectProvider<KeplerCluster> clusters;
     private final ConfigurableListableBeanFactory beans;
     private final Map<String, UploadSettings> entries;
-    private final List<SweptPath> reservations = new ArrayList<>();
+    private final Map<String, LossCheck> checks = new TreeMap<>();
+
+    /** What {@link #close} does. */
+    private final List<Runnable> endings = new CopyOnWriteArrayList<>();
+
     private volatile Map<String, UploadSweeper> sweepers = Map.of();
     private volatile boolean isRunning;
 
@@ -42,11 +56,13 @@ final class UploadSweeps implements SmartLifecycle, AutoCloseable {
         this.clusters = clusters;
         this.beans = beans;
         this.entries = UploadSettings.all(properties);
-        for (UploadSettings entry : entries.values()) {
-            reservations.add(SweptPath.reserve(clusters.getObject(), entry.path()));
+        entries.forEach((name, entry) -> {
+            LossCheck check = new LossCheck(entry.path(), KeplerProperties.PREFIX + entry.property() + ".accept-loss");
+            checks.put(name, check);
+            endings.add(SweptPath.reserve(clusters.getObject(), entry.path(), check)::close);
             beans.registerDependentBean(
                     beans.resolveNamedBean(KeplerCluster.class).getBeanName(), ownName);
-        }
+        });
     }
 
     /** Spring calls it for the bean of each entry. */
@@ -94,6 +110,31 @@ final class UploadSweeps implements SmartLifecycle, AutoCloseable {
             }
         });
         sweepers = Collections.unmodifiableMap(found);
+        entries.forEach((name, entry) -> {
+            if (!entry.acceptsLoss()) {
+                begin(Objects.requireNonNull(checks.get(name)), entry.path());
+            }
+        });
+    }
+
+    /** Until the check has passed, the application is not ready, and its node denies no file of the path. */
+    private void begin(LossCheck check, UploadPath path) {
+        SweptPath.Listener sweeper = SweptPath.find(clusters.getObject(), path.bucket(), path.prefix())
+                .orElseThrow();
+        Thread thread = new IsolatedThreads().newThread("kepler-sweep", check.begin(sweeper));
+        endings.add(thread::interrupt);
+        KeplerNode node = beans.getBeanProvider(KeplerNode.class).getIfUnique();
+        if (node != null && node.cluster() instanceof EmbeddedCluster own) {
+            own.expectedFiles().add(path, check);
+            endings.add(() -> own.expectedFiles().remove(path, check));
+        }
+        Provisioning buckets = beans.getBean(Provisioning.class);
+        buckets.alsoReport(() ->
+                checks.values().stream().flatMap(one -> one.obstacle().stream()).findFirst());
+        thread.start();
+        if (node == null || node.health().ready()) {
+            var unused = HealthReport.within(BRIEF_WAIT, check.decided(), false);
+        }
     }
 
     @Override
@@ -114,6 +155,6 @@ final class UploadSweeps implements SmartLifecycle, AutoCloseable {
 
     @Override
     public void close() {
-        reservations.forEach(SweptPath::close);
+        endings.forEach(Runnable::run);
     }
 }

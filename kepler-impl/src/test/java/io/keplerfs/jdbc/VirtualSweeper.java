@@ -70,6 +70,10 @@ public final class VirtualSweeper {
         return schedule.sweepNow(Sweep.Kind.ERASURE);
     }
 
+    public boolean lacksAllFiles() throws KeplerException, InterruptedException {
+        return schedule.lacksAllFiles();
+    }
+
     public void miss(String key) {
         schedule.miss(key);
     }

@@ -12,6 +12,7 @@ import io.keplerfs.InMemoryNetwork;
 import io.keplerfs.KeplerCluster;
 import io.keplerfs.KeplerNode;
 import io.keplerfs.NotFoundException;
+import io.keplerfs.UnavailableException;
 import io.keplerfs.jdbc.SweepReport;
 import io.keplerfs.jdbc.UploadSweeper;
 import io.keplerfs.spring.sweeps.SweepMeters;
@@ -26,6 +27,7 @@ import java.util.Map;
 import java.util.UUID;
 import java.util.stream.Stream;
 import javax.sql.DataSource;
+import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -119,6 +121,43 @@ class UploadsPropertyTest {
             await().untilAsserted(
                             () -> assertThat(kepler.bucket("files").stream("").map(file -> file.key()))
                                     .isEqualTo(committed));
+        });
+    }
+
+    @Test
+    void anEmptyClusterNeitherDeniesNorHidesTheFilesOfRowsUntilTheyArrive() {
+        sql.update("INSERT INTO document VALUES ('documents/a')");
+        application().run(context -> {
+            KeplerTemplate kepler = context.getBean(KeplerTemplate.class);
+            Bucket files = kepler.bucket("files");
+            List<ThrowingCallable> calls = List.of(
+                    () -> files.get("documents/a"),
+                    () -> files.exists("documents/a"),
+                    () -> store(kepler, "documents/"),
+                    () -> kepler.deleteAfterCommit(files, "documents/a"),
+                    () -> kepler.erase(files, "documents/a"));
+            calls.forEach(call -> assertThatThrownBy(call)
+                    .hasMessageContainingAll("volume", "kepler.discovery", "kepler.uploads.documents.accept-loss"));
+            assertThatThrownBy(calls.get(0)).isInstanceOf(UnavailableException.class);
+            assertThat(files.exists("other/a")).isFalse();
+            await().until(() ->
+                    String.valueOf(health(context).getDetails().get("reason")).contains("accept-loss"));
+            assertThat(health(context).getStatus()).isEqualTo(Status.OUT_OF_SERVICE);
+
+            files.put("documents/a", new byte[1]);
+
+            await().until(() -> health(context).getStatus().equals(Status.UP));
+            assertThat(files.exists("documents/b")).isFalse();
+        });
+    }
+
+    @Test
+    void onePropertyAcceptsTheLossOfAllFiles() {
+        sql.update("INSERT INTO document VALUES ('documents/a')");
+        application().withPropertyValues(DOCUMENTS + "accept-loss=true").run(context -> {
+            await().until(() -> health(context).getStatus().equals(Status.UP));
+            assertThat(context.getBean(KeplerTemplate.class).bucket("files").exists("documents/a"))
+                    .isFalse();
         });
     }
 

@@ -36,6 +36,7 @@ class PlantedSweepBugsTest {
         "erasure-ignores-doubt, is gone for good",
         "erasure-needs-the-slash, counts as complete",
         "move-outlasts-a-delete, has a copy of the deleted",
+        "empty-cluster-begins-a-ledger, an empty cluster passes",
         "returned-row-gets-no-file, has not come back|unused files stay",
         "sweep-trusts-a-cut-off-query, must not be touched|is gone for good",
         "sweep-trusts-a-query-that-hides-most, must not be touched",

@@ -712,7 +712,7 @@ class SweepStoriesTest {
         if (isStoredAgain) {
             store("unused");
         }
-        node.kill();
+        node.crash();
         node.start();
         world.require(node::isServing, ofMinutes(1), "the node does not return");
         world.pass(ofSeconds(20));
@@ -721,6 +721,27 @@ class SweepStoriesTest {
         call(() -> restarted.bucket("files").delete("documents/unused"));
 
         assertThat(in(restarted.bucket(trash.name()))).isEmpty();
+    }
+
+    @Test
+    void onlyAClusterThatHasNeverHadAFileOfTheRowsLacksThem() {
+        assertThat(call(sweeper::lacksAllFiles)).as("without rows").isFalse();
+        name("a");
+        call(sweeper::sweep);
+        assertThat(call(sweeper::lacksAllFiles)).as("after a sweep").isTrue();
+        call(() -> trash.put("documents/a", new byte[1]));
+        assertThat(call(sweeper::lacksAllFiles)).as("with a file in the trash").isFalse();
+        call(sweeper::sweep);
+        call(() -> files.delete("documents/a"));
+        query += " -- another text";
+        assertThat(call(newSweeper(PATH)::lacksAllFiles)).as("with a ledger").isFalse();
+    }
+
+    @Test
+    void aFailedQueryDoesNotClearAnEmptyCluster() {
+        isDatabaseDown = true;
+
+        assertThatThrownBy(() -> call(sweeper::lacksAllFiles)).hasCauseInstanceOf(UnavailableException.class);
     }
 
     @Test

@@ -130,7 +130,7 @@ final class SweepingInstance {
         isConfirmed = false;
     }
 
-    private void start() {
+    private void start() throws InterruptedException {
         node = world.someNode();
         lives = node.lives();
         if (!node.isServing()) {
@@ -138,14 +138,23 @@ final class SweepingInstance {
         }
         release = workload.release();
         sweeper = newSweeper(world.threads.carried(node.cluster(), this::send), release);
+        try {
+            workload.hasStarted(sweeper.lacksAllFiles());
+        } catch (KeplerException unavailable) {
+            world.count("failed check at a start");
+        }
     }
 
     VirtualSweeper newSweeper(KeplerCluster cluster, Release of) {
+        return newSweeper(cluster, of, this::select);
+    }
+
+    VirtualSweeper newSweeper(KeplerCluster cluster, Release of, VirtualSweeper.Keys keys) {
         return new VirtualSweeper(
                 cluster,
                 UploadsWorkload.PATH,
                 of.name(),
-                this::select,
+                keys,
                 workload.after,
                 workload.keep,
                 () -> Instant.ofEpochMilli(world.outside().wallMillis()),

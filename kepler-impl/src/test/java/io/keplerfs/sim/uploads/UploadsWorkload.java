@@ -16,6 +16,7 @@ import io.keplerfs.PutOptions;
 import io.keplerfs.UnavailableException;
 import io.keplerfs.inner.SweptPath;
 import io.keplerfs.inner.UploadPath;
+import io.keplerfs.jdbc.VirtualSweeper;
 import io.keplerfs.sim.plans.Fault;
 import io.keplerfs.sim.plans.Feature;
 import io.keplerfs.sim.plans.Simulation;
@@ -159,6 +160,7 @@ public final class UploadsWorkload implements Workload {
     @Override
     public void begin() {
         insist(cluster -> cluster.createBucket(BUCKET, settings));
+        beginWithoutFiles();
         for (String key : List.of("documents-old/a", "documents", "documents/folder/", "other/documents/a")) {
             laws.mustStay(insist(cluster -> put(cluster, key, PutOptions.defaults())));
         }
@@ -177,6 +179,28 @@ public final class UploadsWorkload implements Workload {
             sweepers.add(instance);
             open.add(world.threads.start(world.outside(), instance::run));
         }
+    }
+
+    /** A cluster that lacks the files of the rows says so, whatever sweeps have run in it. */
+    private void beginWithoutFiles() {
+        if (world.oneIn(3)) {
+            SweepingInstance early = new SweepingInstance(this);
+            boolean isNoticed = insist(cluster -> {
+                VirtualSweeper sweeper =
+                        early.newSweeper(cluster, Release.COMPLETE, keys -> keys.accept("documents/elsewhere"));
+                try {
+                    sweeper.sweep();
+                    return sweeper.lacksAllFiles();
+                } catch (InterruptedException impossible) {
+                    throw new AssertionError(impossible);
+                }
+            });
+            laws.require(isNoticed, "an empty cluster passes for the one that has the files");
+        }
+    }
+
+    void hasStarted(boolean lacksAllFiles) {
+        laws.require(!lacksAllFiles, "the cluster that has the files is taken for an empty one");
     }
 
     /** Requests overlap, so the result does not wait for them. */
@@ -446,6 +470,11 @@ public final class UploadsWorkload implements Workload {
                     laws.erasures.isNoted(erasedKeys);
                 }
             };
+        }
+
+        @Override
+        public boolean lacksAllFiles() {
+            throw new AssertionError("only a start asks for that");
         }
 
         @Override
