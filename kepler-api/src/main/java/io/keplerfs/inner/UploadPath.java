@@ -22,7 +22,7 @@ public record UploadPath(String bucket, String prefix) {
     public static final String TRASH_MARK = "kepler.trash";
 
     /** It stands first, so that a permission such as {@code files*} does not cover the trash of {@code files}. */
-    private static final String TRASH = "kepler-trash.";
+    public static final String TRASH = "kepler-trash.";
 
     /** File systems, mirrors and sweeps keep their own files under keys with this start. No row names those. */
     private static final String OWN_KEYS = ".kepler";

@@ -170,11 +170,14 @@ class WiperTest {
             wipe(store, NOON);
             assertThatWipingWritesNothing(store);
 
-            RegisterKey lease = new RegisterKey(ReservedNotes.SYSTEM_BUCKET, 0, "lease");
+            List<RegisterKey> renewed = List.of(
+                    new RegisterKey(ReservedNotes.SYSTEM_BUCKET, 0, "lease"),
+                    new RegisterKey("$usage", 0, "photos"),
+                    new RegisterKey("kepler-trash.photos", 0, ".kepler-sweeps/state"));
             for (byte renewal = 1; renewal < 4; renewal++) {
                 byte[] value = {renewal};
                 Ballot ballot = new Ballot(renewal, NODE);
-                put(store, new RegisterRow(lease, ballot, ballot, value, new byte[0]));
+                renewed.forEach(key -> put(store, new RegisterRow(key, ballot, ballot, value, new byte[0])));
                 done(write(store, tables -> tables.putSetting("clock", value)));
             }
             assertThatWipingWritesNothing(store);

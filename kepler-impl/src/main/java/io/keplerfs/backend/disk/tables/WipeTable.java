@@ -4,6 +4,7 @@ import com.google.common.primitives.Longs;
 import io.keplerfs.backend.disk.log.LogEntry;
 import io.keplerfs.backend.disk.log.LogSpan;
 import io.keplerfs.base.notes.ReservedNotes;
+import io.keplerfs.inner.UploadPath;
 import io.keplerfs.spi.RegisterKey;
 import java.util.List;
 import java.util.Optional;
@@ -47,13 +48,17 @@ public final class WipeTable {
         isNoted = true;
     }
 
-    /** An idle cluster renews its leases and counts too. They hold nothing of a file, so they wait for the next pass. */
     void noteReplacement(RegisterKey key, long nowMillis) {
-        if (!isNoted
-                && !key.bucket().startsWith(ReservedNotes.SYSTEM_BUCKET)
-                && !key.bucket().equals("$usage")) {
+        if (!isNoted && !isRenewedWhileIdle(key)) {
             noteDeletion(nowMillis);
         }
+    }
+
+    /** Leases, counts and the states of sweeps hold no content, so their old values wait for a pass that has another cause. */
+    private static boolean isRenewedWhileIdle(RegisterKey key) {
+        return key.bucket().startsWith(ReservedNotes.SYSTEM_BUCKET)
+                || key.bucket().equals("$usage")
+                || (key.bucket().startsWith(UploadPath.TRASH) && key.key().startsWith(UploadPath.STATES));
     }
 
     /** Forgets what it knows of the table, when SQLite rolls back. */
