@@ -125,7 +125,7 @@ public interface KeplerNode extends AutoCloseable {
      * <p>This takes at most 15 s, and as long again if HTTP requests are running. It ends in time even if a callback, a listener
      * or a stream of the application never returns, but then interrupts them. A callback or listener may itself close the node.
      *
-     * <p>With an {@linkplain KeplerOptions.Builder#autopilot autopilot}, the node first hands its data over if enough other owners run, and
+     * <p>Unless it {@linkplain KeplerOptions.Builder#onShutdown only leaves}, the node first hands its data over if enough other owners run, and
      * serves calls meanwhile. That takes up to ten more minutes, unless the calling thread is interrupted.
      */
     @Override

@@ -82,8 +82,8 @@ public interface SeedProvider {
     default void forgetCluster(UUID cluster) throws IOException {}
 
     /**
-     * Lets the registry choose the node that bootstraps a cluster alone. A node asks before it does that, if it has {@link
-     * KeplerOptions.Builder#disks} and expects no number of nodes. It does not start so with a provider that lacks this method. The
+     * Lets the registry choose the node that bootstraps a cluster alone. A node asks before it does that, if it
+     * expects no number of nodes. With a provider that lacks this method, it waits for three nodes instead. The
      * node calls it on the thread of {@link #seeds}, and uses the answer for ten seconds. Default false.
      *
      * @return true for at most one node within 30 s. That node may get true again
@@ -110,8 +110,8 @@ public interface SeedProvider {
     }
 
     /**
-     * Returns whether a node with these options stays out of the registry and alone, as on a developer's machine. Such a node leaves the
-     * {@linkplain KeplerOptions.Builder#backup backup} alone too. The node asks before {@link #nodeStarts}. Default false.
+     * Returns whether a node with these options stays out of the registry and alone, as on a developer's machine. Such a node does not
+     * start with a {@linkplain KeplerOptions.Builder#backup backup} or temporary disks. The node asks before {@link #nodeStarts}. Default false.
      */
     default boolean ignores(KeplerOptions options) {
         return false;
@@ -122,7 +122,7 @@ public interface SeedProvider {
      *
      * @param otherAddresses {@code host:port} of further entries, such as outdated ones. Their nodes may still run, and only have lost
      *     the registry. A node without a cluster calls them, but does not wait for them
-     * @param clusters the {@linkplain SeedProvider#rememberCluster remembered} clusters. While there is one, a node with autopilot
+     * @param clusters the {@linkplain SeedProvider#rememberCluster remembered} clusters. While there is one, an empty node
      *     founds no other. A member of another cluster logs an error, and names them in its health
      * @param remedy tells an operator how to do without these clusters. It ends the sentence "If those files are not needed, ..."
      */

@@ -3,12 +3,29 @@ package io.keplerfs;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.keplerfs.values.Disks;
 import io.keplerfs.values.Network;
+import io.keplerfs.values.OnShutdown;
 import java.nio.file.Path;
 import java.time.Duration;
 import org.junit.jupiter.api.Test;
 
 class KeplerOptionsTest {
+    @Test
+    void disksLastByDefaultAndOnlyNodesOnOneMachineLeave() {
+        KeplerOptions.Builder local = KeplerOptions.local("a", Path.of("unused"));
+
+        assertThat(KeplerOptions.lan().build().disks()).contains(Disks.LASTING);
+        assertThat(KeplerOptions.lan().build().onShutdown()).isEmpty();
+        assertThat(KeplerOptions.lan().autopilot(false).build().onShutdown()).contains(OnShutdown.LEAVE);
+        assertThat(local.build().toBuilder().build().onShutdown()).contains(OnShutdown.LEAVE);
+        assertThat(local.disks(Disks.TEMPORARY)
+                        .backup(KeplerOptions.NO_BACKUP)
+                        .build()
+                        .onShutdown())
+                .isEmpty();
+    }
+
     @Test
     void presetsDifferInTheirNetwork() {
         assertThat(KeplerOptions.lan().build().network()).isEqualTo(Network.LAN);

@@ -32,7 +32,7 @@ public interface NodeAdmin extends NodeMaintenance {
     /**
      * Announces that this node will be closed within seconds. It goes on serving, but is no longer {@linkplain
      * io.keplerfs.NodeHealth#ready ready}. So load balancers that ask {@code /health/ready} send their requests to other nodes
-     * before this one refuses them. Only a restart takes it back. A node with an autopilot begins to hand its data over.
+     * before this one refuses them. Only a restart takes it back. The node begins its hand-over, unless it only leaves.
      */
     void announceStop();
 
@@ -43,18 +43,17 @@ public interface NodeAdmin extends NodeMaintenance {
     void admitNewNodes();
 
     /**
-     * Says why a rolling update must not go on to the next node yet. Make it a part of the readiness probe, beside {@link
-     * io.keplerfs.NodeHealth#ready}. With {@link io.keplerfs.KeplerOptions.Builder#disks}, it includes that check until it has passed once,
-     * so use it alone.
+     * Says why a rolling update must not go on to the next node yet. Let the readiness probe ask only this method. It includes {@link
+     * io.keplerfs.NodeHealth#ready} until it has passed once.
      *
      * <p>The update may go on once all holds that {@link io.keplerfs.NodeHealth#redundant} asks for except the number of nodes,
      * and no node is being drained. A node that has restarted with its disk waits for that for 30 s at most. While
-     * another member has a full disk, which only the update may cure, it is enough that this node has its replicas. Until then each call
+     * another member has a full disk, which only the update may cure, it is enough that the others have their replicas. Until then each call
      * asks all members, which takes up to half a second.
      *
      * <p>In Spring, a node joins only after the application has started. If the starting thread polls this method, the node joins earlier.
      *
-     * @return empty if the update may go on. It then stays empty while this node runs, whatever happens to other nodes
+     * @return empty if the update may go on. It then stays empty until this node stops or fails, whatever happens to other nodes
      */
     Optional<String> rolloutObstacle();
 

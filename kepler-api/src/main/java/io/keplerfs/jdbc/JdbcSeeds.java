@@ -16,8 +16,8 @@ import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Lets the instances of an application find each other through their database. Pass it to {@link KeplerOptions.Builder#seedProvider},
- * and set {@link KeplerOptions.Builder#disks}. Thread-safe. One object serves one node at a time.
+ * Lets the instances of an application find each other through their database. Pass it to {@link KeplerOptions.Builder#seedProvider}.
+ * Thread-safe. One object serves one node at a time.
  *
  * <p>Each node that owns data writes its gossip address into the table {@code kepler_seeds}, and each node reads the rows of the
  * others. One more row remembers that the cluster has files. The cluster secret decides who may join, and a running cluster does not need the
@@ -103,18 +103,11 @@ public final class JdbcSeeds implements SeedProvider {
     /**
      * {@inheritDoc}
      *
-     * @throws IllegalArgumentException if the node owns data and has neither a kind of disks nor expected nodes, or if another node uses this provider
+     * @throws IllegalArgumentException if another node uses this provider
      */
     @Override
     public void nodeStarts(KeplerOptions options, String gossipAddress) {
-        if (options.ownsData()
-                && options.expectedNodes() == 0
-                && options.disks().isEmpty()) {
-            throw new IllegalArgumentException(
-                    "discovery through a database needs expectedNodes, the number of nodes"
-                            + " that bootstrap the cluster together. An empty table does not show that there is no cluster,"
-                            + " because the nodes with the data may just be down. Or set DISKS (disks) to lasting or temporary");
-        } else if (!inUse.compareAndSet(false, true)) {
+        if (!inUse.compareAndSet(false, true)) {
             throw new IllegalArgumentException("another running node uses this " + this + ". Give each node its own");
         }
         run = new Run(
@@ -133,8 +126,7 @@ public final class JdbcSeeds implements SeedProvider {
             throw new IOException(this + " knows no node. A wrapper must pass on all methods of SeedProvider");
         } else if (current.registration() != null) {
             return current.registration().refresh(nanoClock.getAsLong());
-        } else if (current.node().ownsData()
-                && (current.node().expectedNodes() == 1 || SeedRegistration.foundsAlone(current.node()))) {
+        } else if (current.node().ownsData() && current.node().expectedNodes() <= 1) {
             return List.of(current.address());
         }
         throw new IOException("this node is on loopback, so it does not use the table kepler_seeds. Set its bind host,"

@@ -75,7 +75,7 @@ final class SeedRegistration {
 
     /** Whether the row of the founder replaces a number of expected nodes. */
     static boolean foundsAlone(KeplerOptions node) {
-        return node.disks().isPresent() && node.expectedNodes() == 0;
+        return node.expectedNodes() == 0;
     }
 
     List<String> refresh(long nowNanos) throws IOException {

@@ -19,7 +19,6 @@ public record Combinations(Map<Setting<?>, Object> values) {
         checkInitialKey();
         checkDisks();
         checkRestoreFrom();
-        checkAutopilot();
         if (Settings.NODE_TLS_CERT.find(values).isPresent() && !hasSecret()) {
             throw new IllegalArgumentException(
                     "NODE_TLS_CERT (nodeTls) is set, but nodes encrypt only with a cluster secret. "
@@ -75,21 +74,24 @@ public record Combinations(Map<Setting<?>, Object> values) {
                 .ifPresent(secret -> Words.named("INITIAL_KEY_SECRET (initialKey)", () -> Placeholders.secret(secret)));
     }
 
+    /** A node without data may share the configuration of the owners, and has no use for these settings. */
     private void checkDisks() {
-        Disks disks = Settings.DISKS.find(values).orElse(null);
-        if (disks == null || !Settings.OWNS_DATA.get(values)) {
+        if (!Settings.OWNS_DATA.get(values)) {
             return;
-        } else if (!Settings.AUTOPILOT.get(values)) {
+        }
+        boolean isTemporary = Settings.DISKS.get(values) == Disks.TEMPORARY;
+        Optional<Boolean> autopilot = Settings.AUTOPILOT.find(values);
+        if (autopilot.orElse(false) && !values.containsKey(Settings.DISKS)) {
             throw new IllegalArgumentException(
-                    "DISKS (disks) turns the autopilot on, but AUTOPILOT (autopilot) is false. Remove one of them");
-        } else if (disks == Disks.TEMPORARY && Settings.BACKUP.find(values).isEmpty()) {
+                    "AUTOPILOT (autopilot) is true, but does not say whether the data directory outlives its instance. "
+                            + "Replace it with DISKS (disks), which is lasting or temporary. See docs/operating/deploying.md");
+        } else if (isTemporary && !autopilot.orElse(true)) {
+            throw new IllegalArgumentException(
+                    "DISKS (disks) is temporary, but AUTOPILOT (autopilot) is false, which means lasting disks. Remove one of them");
+        } else if (isTemporary && Settings.BACKUP.find(values).isEmpty()) {
             throw new IllegalArgumentException(
                     "DISKS (disks) is temporary, so a stop of all instances loses all files. Set BACKUP (backup) to a target, as docs/operating/backup.md shows, "
                             + "or accept that loss by setting BACKUP (backup) to none");
-        } else if (!Settings.SEEDS.get(values).isEmpty() && Settings.EXPECTED_NODES.get(values) == 0) {
-            throw new IllegalArgumentException(
-                    "with SEEDS (seeds), DISKS (disks) needs EXPECTED_NODES (expectedNodes), or an empty node that "
-                            + "starts first could bootstrap a second cluster. Set it to 3, or to the number of instances if you run fewer");
         }
     }
 
@@ -99,26 +101,6 @@ public record Combinations(Map<Setting<?>, Object> values) {
             throw new IllegalArgumentException(
                     "BACKUP (backup) and RESTORE_FROM (restoreFrom) both name '" + source.get()
                             + "'. A cluster restores its own backup without the second setting. For a copy of another cluster, set the first to none or to another target");
-        }
-    }
-
-    /** A node without data may share the configuration of the owners, and has no use for the setting. */
-    private void checkAutopilot() {
-        if (!Settings.AUTOPILOT.get(values)
-                || !Settings.OWNS_DATA.get(values)
-                || Settings.DISKS.find(values).isPresent()) {
-            return;
-        }
-        int expected = Settings.EXPECTED_NODES.get(values);
-        int minimum = Settings.MINIMUM_OWNERS.find(values).orElse(1);
-        if (expected == 0) {
-            throw new IllegalArgumentException("the autopilot needs EXPECTED_NODES (expectedNodes). "
-                    + "Set it to 3, or to the number of instances if you run fewer");
-        } else if (minimum > expected) {
-            throw new IllegalArgumentException(
-                    "the autopilot lets the owners fall to EXPECTED_NODES (expectedNodes), which is " + expected
-                            + ", but MINIMUM_OWNERS (minimumOwners) is " + minimum
-                            + ". Raise the first number, or remove the second");
         }
     }
 

@@ -107,15 +107,12 @@ public final class Settings {
     public static final Setting<List<String>> SEEDS = declare("seeds", LIST.checkedBy(Settings::checkSeeds), List.of())
             .means(
                     "Nodes to contact at the start, as `host:gossip_port`, or one DNS name for all of them. The port defaults to the gossip port of this node. Without seeds a node bootstraps a cluster");
-    public static final Setting<Duration> FOUND_AFTER = declare("found-after", time(0), Duration.ofSeconds(30))
-            .means(
-                    "Time to wait for a majority of the seeds. After it, the seeds that have reached each other bootstrap a cluster, unless more nodes are expected");
     public static final Setting<Integer> EXPECTED_NODES = declare("expected-nodes", number(0, 1000), 0)
             .means(
-                    "Nodes that must meet to bootstrap a cluster, up to 1000, or 0 for a majority of the seeds. The same on every node");
-    public static final Setting<Disks> DISKS = declare("disks", Kind.choice(Disks.class), null)
+                    "Nodes that must meet to bootstrap a cluster, up to 1000. 0 means three, or the number of seed addresses if that is lower. A DNS name counts as three, and with discovery through a database one node is enough. The same on every node");
+    public static final Setting<Disks> DISKS = declare("disks", Kind.choice(Disks.class), Disks.LASTING)
             .means(
-                    "`lasting` if the data directory outlives its instance, otherwise `temporary`. It turns the autopilot on, and decides how the cluster deploys. The same on every node");
+                    "`lasting` if the data directory outlives its instance, otherwise `temporary`. It decides how the cluster deploys. The same on every node");
 
     public static final Setting<String> BACKUP = declare("backup", TEXT.checkedBy(Settings::checkBackup), null)
             .means(
@@ -133,16 +130,16 @@ public final class Settings {
                     "A target with the backup of another cluster. An empty cluster fills its buckets from it, and never writes there");
 
     public static final Setting<Boolean> AUTOPILOT = declare("autopilot", BOOLEAN, null)
-            .byDefault("false, or true with disks", values -> DISKS.find(values).isPresent())
+            .byDefault("true, but false for a server that does not set disks")
             .means(
-                    "Whether nodes join once they are stable, hand their data over when they stop, and replace dead ones. Without the kind of disks, it needs the number of expected nodes, and keeps at least so many owners");
+                    "`false` means lasting disks, and that a node which stops keeps its data and its place. `true` needs the kind of disks, which then decides");
     public static final Setting<OnShutdown> ON_SHUTDOWN = declare("on-shutdown", Kind.choice(OnShutdown.class), null)
-            .byDefault("the autopilot decides, or else leave")
+            .byDefault("the kind of disks decides, or leave without the autopilot")
             .means(
                     "What the node does before it stops. `leave` keeps its data and its place, and `drain` hands its data over");
 
     public static final Setting<Duration> DRAIN_TIMEOUT = declare("drain-timeout", POSITIVE_TIME, null)
-            .byDefault("a minute for `drain`, ten minutes for the autopilot")
+            .byDefault("ten minutes, of which `drain` waits one for a new node")
             .means("Longest time for the hand-over at a stop");
 
     public static final Setting<Integer> REPLICATION_FACTOR = declare("replication-factor", number(1, 7), 3)

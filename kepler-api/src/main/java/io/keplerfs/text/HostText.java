@@ -45,6 +45,11 @@ public final class HostText {
         return host.matches("localhost|::1|127\\.[0-9.]+");
     }
 
+    /** Whether this {@code host:port} stands for one machine. A DNS name may have many addresses. */
+    public static boolean isAddress(String seed) {
+        return seed.matches("(localhost|[0-9.]+|\\[.+]):[0-9]+");
+    }
+
     /** Returns the host as it stands before a port. */
     public static String bracketed(String host) {
         return host.contains(":") ? "[" + host + "]" : host;

@@ -77,7 +77,6 @@ final class Backends {
         } else if (seedProvider.isPresent() && options.membership().isPresent()) {
             throw new IllegalArgumentException("seedProvider has no effect with another membership. Set seeds instead");
         }
-        seedProvider.ifPresent(history -> PlugInGaps.requireFounderChoice(options, history.provider()));
     }
 
     private static Optional<SeedProvider> registeredSeedProvider(KeplerOptions options) {
@@ -161,7 +160,8 @@ final class Backends {
     Optional<Discovery.Registry> registry() {
         return swim.flatMap(used -> seedProvider
                 .filter(history -> history.provider().registersNodes())
-                .map(history -> new Discovery.Registry(history, used::registryProblem, options.autopilot())));
+                .map(history -> new Discovery.Registry(
+                        history, used::registryProblem, PlugInGaps.canChooseFounder(history.provider()))));
     }
 
     /** Tells the seed provider where this node listens. Call it before the node starts. */

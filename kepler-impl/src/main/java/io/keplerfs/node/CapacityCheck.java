@@ -22,6 +22,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
@@ -102,7 +103,14 @@ record CapacityCheck(Rpc rpc, Store store, ClusterRepair repair) {
     /** As {@link #requireRoomForEviction}, for a view that the members propose. Nobody watches them, so it fails if too many disks are unknown. */
     CompletableFuture<Optional<String>> shortageOfEviction(View current, View proposal) {
         Map<NodeId, Disk> disks = new ConcurrentSkipListMap<>();
-        return shortages(Move.of(current, proposal), disks).thenCompose(lacking -> {
+        boolean isReplacement = proposal.owners().size() >= current.owners().size();
+        return shortages(Move.of(current, proposal), disks).thenCompose(all -> {
+            // A replacement takes no room from a disk that has none, and may be the larger disk that ends the shortage.
+            Map<NodeId, String> lacking = Maps.filterKeys(
+                    all,
+                    node -> !(isReplacement
+                            && current.has(node)
+                            && Objects.requireNonNull(disks.get(node)).isFull()));
             Set<NodeId> doubtful = Sets.filter(
                     Set.copyOf(proposal.owners()),
                     owner -> lacking.containsKey(owner) || (rpc.reachable(owner) && !disks.containsKey(owner)));

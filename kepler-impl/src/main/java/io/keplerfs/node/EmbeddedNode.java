@@ -13,7 +13,6 @@ import io.keplerfs.admin.ClusterViews;
 import io.keplerfs.admin.MetadataBackup;
 import io.keplerfs.admin.NodeAdmin;
 import io.keplerfs.admin.ViewStatus;
-import io.keplerfs.cluster.autopilot.Departure;
 import io.keplerfs.cluster.view.policy.Candidacy;
 import io.keplerfs.files.EmbeddedCluster;
 import io.keplerfs.node.host.CloseStack;
@@ -31,7 +30,6 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
-import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BooleanSupplier;
@@ -60,9 +58,6 @@ final class EmbeddedNode implements KeplerNode, NodeAdmin, HostedNode {
     private final ClusterKeys keys;
     private final HealthService health;
     private final Optional<Duration> handOverTimeout;
-
-    /** False if the host drains this node itself. */
-    private final boolean drainsAtClose;
 
     private final NodeMeters meters;
     private final Backups backups;
@@ -93,8 +88,6 @@ final class EmbeddedNode implements KeplerNode, NodeAdmin, HostedNode {
         this.keys = keys;
         this.health = parts.health();
         this.handOverTimeout = rules.handOverTimeout().or(options::drainTimeout);
-        this.drainsAtClose =
-                rules.onShutdown().isEmpty() && options.onShutdown().equals(Optional.of(OnShutdown.DRAIN));
         this.meters = meters;
         this.backups = backups;
         this.closeStack = closeStack;
@@ -176,22 +169,21 @@ final class EmbeddedNode implements KeplerNode, NodeAdmin, HostedNode {
     }
 
     @Override
-    public boolean staysReady(NodeHealth own) {
-        return parts.staysReady(own).join();
-    }
-
-    @Override
     public void hostStops() {
         var unused = handOver();
     }
 
     private CompletableFuture<Void> handOver() {
-        return parts.handOver(handOverTimeout.orElse(Departure.DEFAULT_TIMEOUT));
+        return parts.handOver(handOverTimeout);
     }
 
     @Override
-    public CompletableFuture<Void> hostDrains() {
-        return parts.drainOfStop().remember();
+    public void hostDrains(Optional<Duration> timeout) {
+        if (options.ownsData()) {
+            Candidacy candidacy = parts.views().candidacy();
+            candidacy.use(candidacy.autopilot().with(OnShutdown.DRAIN));
+        }
+        awaitHandOver(parts.handOver(timeout.or(() -> handOverTimeout)));
     }
 
     @Override
@@ -309,9 +301,8 @@ final class EmbeddedNode implements KeplerNode, NodeAdmin, HostedNode {
             closer = Thread.currentThread();
             try {
                 parts.applicationHasEnded();
-                drainIfChosen();
                 closed.set(true);
-                awaitHandOver();
+                awaitHandOver(handOver());
             } finally {
                 closeParts();
             }
@@ -320,25 +311,10 @@ final class EmbeddedNode implements KeplerNode, NodeAdmin, HostedNode {
         }
     }
 
-    /** An interrupt ends the drain. A node that has failed can hand over nothing. */
-    private void drainIfChosen() {
-        if (!drainsAtClose || !health.liveness().join().live()) {
-            return;
-        }
-        hostStops();
-        try {
-            new DrainAtShutdown(this, handOverTimeout.orElse(DrainAtShutdown.DEFAULT_TIMEOUT), text -> text).run();
-        } catch (InterruptedException interrupted) {
-            Thread.currentThread().interrupt();
-        } catch (ExecutionException failed) {
-            log.warn("node {} stops without a drain. Keep its disk if you can", label(), failed.getCause());
-        }
-    }
-
     /** An interrupt ends the wait, and so does the failure of the node. */
-    private void awaitHandOver() {
+    private void awaitHandOver(CompletableFuture<Void> handOver) {
         CountDownLatch handedOver = new CountDownLatch(1);
-        var unused = handOver().thenRun(handedOver::countDown);
+        var unused = handOver.thenRun(handedOver::countDown);
         try {
             while (handedOver.getCount() > 0 && health.liveness().join().live()) {
                 var unusedResult = handedOver.await(PROGRESS_INTERVAL.toMillis(), TimeUnit.MILLISECONDS);

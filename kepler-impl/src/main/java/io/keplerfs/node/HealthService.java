@@ -51,7 +51,7 @@ record HealthService(
         Supplier<Optional<String>> mergeConflicts,
         Supplier<Optional<String>> wrongHashes,
         LongSupplier ownMissingFiles)
-        implements HealthCheck {
+        implements HealthCheck, Readiness.Node {
     /** A loop that stands still for so long is unlikely to go on. */
     private static final Duration LONGEST_STALL = Duration.ofMinutes(1);
 
@@ -78,8 +78,8 @@ record HealthService(
         return views.ownership().map(known -> known.newest().owners().size()).orElse(0);
     }
 
-    /** What this node or the other members still have to do, see {@link RolloutGate}. Empty if nothing. */
-    CompletableFuture<Optional<String>> unfinishedWork() {
+    @Override
+    public CompletableFuture<Optional<String>> unfinishedWork() {
         boolean isCandidate = views.candidacy().isCandidate();
         return health(false).thenCompose(own -> {
             if (!own.ready() || isCandidate) {
@@ -120,8 +120,17 @@ record HealthService(
                                 .isEmpty());
     }
 
-    /** Whether some files lack a majority although every seed answers, so that the missing members do not run. Sends no message. */
-    boolean waitsForStoppedMembers() {
+    @Override
+    public boolean isLeaving() {
+        boolean wasRemoved = !views.candidacy().isCandidate()
+                && views.ownership()
+                        .filter(known -> known.newest().departed().contains(rpc.self()))
+                        .isPresent();
+        return wasRemoved || redundancy.isStopping() || !liveness().join().live();
+    }
+
+    @Override
+    public boolean waitsForStoppedMembers() {
         List<Membership.Seed> seeds = contact.membership().seeds();
         return !seeds.isEmpty()
                 && seeds.stream().allMatch(seed -> seed.node().isPresent())
@@ -174,12 +183,12 @@ record HealthService(
                         "");
     }
 
-    /** With a kind of disks, a cluster can have few owners without an operator who has chosen that. */
+    /** If stops hand data over, a cluster can have few owners without an operator who has chosen that. */
     private NodeHealth withReplicas(NodeHealth own) {
         return views.ownership()
                 .map(Ownership::newest)
                 .filter(view -> own.ready()
-                        && views.candidacy().autopilot().disks().isPresent()
+                        && views.candidacy().autopilot().handsOver()
                         && view.owners().size() < view.replication())
                 .map(view -> new NodeHealth(
                         own.live(),
@@ -383,11 +392,7 @@ record HealthService(
             return ". Nodes outside this cluster have called with the names " + replaced + ClusterContact.IF_LOST;
         }
         String silent = ClusterContact.labels(view, member -> isSilent(member.id(), answering));
-        if (views.candidacy().autopilot().isOn() && !silent.isEmpty()) {
-            return ". Start " + silent + " again with the same data" + ClusterContact.IF_LOST;
-        }
-        boolean waitsToHeal = view.members().stream().anyMatch(member -> guard.hasForgotten(member.id()));
-        return (waitsToHeal && !silent.isEmpty() ? ". Start " + silent : "") + ClusterContact.IF_LOST;
+        return (silent.isEmpty() ? "" : ". Start " + silent + " again with the same data") + ClusterContact.IF_LOST;
     }
 
     /** A member that was put back counts as unreachable even while it runs. */

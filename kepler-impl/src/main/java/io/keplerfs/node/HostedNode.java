@@ -2,14 +2,12 @@ package io.keplerfs.node;
 
 import io.keplerfs.KeplerNode;
 import io.keplerfs.KeplerOptions;
-import io.keplerfs.NodeHealth;
 import io.keplerfs.admin.NodeAdmin;
 import io.keplerfs.node.host.RequiredLibraries;
 import io.keplerfs.values.OnShutdown;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.Optional;
-import java.util.concurrent.CompletableFuture;
 
 /** Lets a framework tell its node how far the start and the stop of the application have come. Thread-safe. */
 public interface HostedNode {
@@ -17,7 +15,7 @@ public interface HostedNode {
      * What the host has decided beside the options.
      *
      * @param reportsStart whether the node stays out of the view until the host has started
-     * @param onShutdown what the host itself does at a stop. Empty if it leaves that to the options
+     * @param onShutdown empty for that of the options
      * @param handOverTimeout empty for that of the options
      */
     record Rules(boolean reportsStart, Optional<OnShutdown> onShutdown, Optional<Duration> handOverTimeout) {
@@ -42,12 +40,13 @@ public interface HostedNode {
 
     void hostIsReady();
 
-    /** Whether the readiness probe should pass although the node has this health, which is not ready. */
-    boolean staysReady(NodeHealth health);
-
     /** The node no longer joins, and begins its hand-over. It serves calls until it is closed. */
     void hostStops();
 
-    /** Records that the drain for which the host is about to ask belongs to its stop, so that the next start cancels it. */
-    CompletableFuture<Void> hostDrains();
+    /**
+     * As {@link #hostStops}, with {@link OnShutdown#DRAIN} even if the node was started without it. Returns when the hand-over has ended.
+     *
+     * @param timeout empty for that of the node
+     */
+    void hostDrains(Optional<Duration> timeout);
 }

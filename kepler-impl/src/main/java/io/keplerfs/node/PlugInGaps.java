@@ -29,22 +29,10 @@ final class PlugInGaps {
         return gaps;
     }
 
-    /** This gap is no warning, because each empty node could bootstrap a cluster of its own. */
-    static void requireFounderChoice(KeplerOptions options, SeedProvider provider) {
-        if (options.ownsData()
-                && options.disks().isPresent()
-                && options.expectedNodes() == 0
-                && (!provider.registersNodes() || keepsDefaultClaim(provider))) {
-            throw new IllegalArgumentException(
-                    "the seed provider " + provider.getClass().getName()
-                            + " cannot choose the node that bootstraps the cluster, so DISKS (disks) needs EXPECTED_NODES (expectedNodes). "
-                            + "Set it to 3, or to the number of instances if you run fewer. A wrapper must pass on all methods of SeedProvider");
-        }
-    }
-
-    private static boolean keepsDefaultClaim(SeedProvider provider) {
+    /** Whether the provider lets one node claim the bootstrap. Otherwise the usual number of nodes must meet. */
+    static boolean canChooseFounder(SeedProvider provider) {
         return Stream.of(provider.getClass().getMethods())
-                .anyMatch(method ->
+                .noneMatch(method ->
                         method.getName().equals("claimBootstrap") && method.getDeclaringClass() == SeedProvider.class);
     }
 }

@@ -8,7 +8,6 @@ import io.keplerfs.ListOptions;
 import io.keplerfs.Member;
 import io.keplerfs.NodeHealth;
 import io.keplerfs.admin.NodeAdmin;
-import io.keplerfs.node.HostedNode;
 import io.keplerfs.node.Provisioning;
 import java.time.Duration;
 import java.util.Map;
@@ -44,13 +43,12 @@ record HealthReport(String status, Map<String, Object> details) {
         Map<String, Object> details = new TreeMap<>(within(DETAILS_TIMEOUT, cluster, Map.of()));
         details.put("redundant", health.redundant());
         details.put("writableShare", health.writableShare());
+        Optional<String> obstacle = NodeAdmin.find(node)
+                .map(NodeAdmin::rolloutObstacle)
+                .orElseGet(() -> health.ready() ? Optional.empty() : Optional.of(health.reason()));
         if (!health.ready()) {
-            boolean stays = HostedNode.of(node)
-                    .filter(hosted -> hosted.staysReady(health))
-                    .isPresent();
-            return of(stays ? UP : health.live() ? OUT_OF_SERVICE : DOWN, health.reason(), details);
+            return of(!health.live() ? DOWN : obstacle.isEmpty() ? UP : OUT_OF_SERVICE, health.reason(), details);
         }
-        Optional<String> obstacle = NodeAdmin.find(node).flatMap(NodeAdmin::rolloutObstacle);
         return obstacle.map(work -> of(
                         OUT_OF_SERVICE, "this node is new and waits until all copies are in place: " + work, details))
                 .orElseGet(() -> serving(buckets, health.reason(), details));

@@ -4,8 +4,6 @@ import io.keplerfs.InMemoryNetwork;
 import io.keplerfs.KeplerCluster;
 import io.keplerfs.KeplerNode;
 import io.keplerfs.KeplerOptions;
-import io.keplerfs.SeedProvider;
-import io.keplerfs.node.DrainAtShutdown;
 import io.keplerfs.node.HostedNode;
 import io.keplerfs.node.WeakSecretException;
 import io.keplerfs.node.host.OptionalLibrary;
@@ -13,6 +11,7 @@ import io.keplerfs.values.OnShutdown;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.time.Duration;
+import java.util.Optional;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.springframework.beans.factory.DisposableBean;
@@ -69,7 +68,6 @@ final class NodeConfiguration {
             KeplerProperties properties,
             ListableBeanFactory beans,
             ConfigurableApplicationContext context) {
-        warnOfUndecidedStops(options, properties);
         new PluginBeans(beans).warnOfUnused(options);
         if (options.httpPort() != KeplerOptions.NO_HTTP && !OptionalLibrary.NETTY.isUsable()) {
             throw new SetupException(
@@ -93,19 +91,6 @@ final class NodeConfiguration {
                 /* reportsStart= */ true,
                 properties.get("on-shutdown", OnShutdown.class),
                 properties.get("drain-timeout", Duration.class));
-    }
-
-    private static void warnOfUndecidedStops(KeplerOptions options, KeplerProperties properties) {
-        if (options.ownsData()
-                && options.seedProvider().filter(SeedProvider::registersNodes).isPresent()
-                && !options.autopilot()
-                && options.onShutdown().isEmpty()
-                && properties.get("autopilot", String.class).isEmpty()
-                && properties.get("on-shutdown", OnShutdown.class).isEmpty()) {
-            log.warn(
-                    "this node keeps its share of the files when it stops, so a deploy that replaces disks or removes instances can lose files. "
-                            + "Set kepler.disks to lasting or temporary. To keep this behaviour without a warning, set kepler.on-shutdown=leave");
-        }
     }
 
     /** The run that builds a class archive or an AOT cache. Spring halts the JVM as soon as it has made the beans. */
@@ -144,13 +129,13 @@ final class NodeConfiguration {
     @Lazy(false)
     @ConditionalOnBean(KeplerNode.class)
     DisposableBean keplerShutdown(KeplerProperties properties, KeplerNode node) {
-        Duration timeout = properties.get("drain-timeout", Duration.class).orElse(DrainAtShutdown.DEFAULT_TIMEOUT);
-        if (timeout.isNegative() || timeout.isZero()) {
+        Optional<Duration> timeout = properties.get("drain-timeout", Duration.class);
+        if (timeout.filter(time -> time.isNegative() || time.isZero()).isPresent()) {
             throw properties.invalid("drain-timeout", "it must be positive");
         }
         return switch (properties.get("on-shutdown", OnShutdown.class).orElse(OnShutdown.LEAVE)) {
             case LEAVE -> () -> {};
-            case DRAIN -> new DrainAtShutdown(node, timeout, PropertyNames::inProperties)::run;
+            case DRAIN -> () -> HostedNode.of(node).ifPresent(hosted -> hosted.hostDrains(timeout));
         };
     }
 

@@ -5,19 +5,14 @@ import io.keplerfs.SeedProvider;
 import io.keplerfs.settings.Setting;
 import io.keplerfs.settings.Settings;
 import io.keplerfs.settings.StoredLabel;
-import io.keplerfs.spring.KeplerProperties.Discovery;
-import io.keplerfs.text.HostText;
 import io.keplerfs.text.TimeText;
 import io.keplerfs.text.Words;
-import io.keplerfs.values.Target;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.stream.Stream;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 import org.springframework.core.env.Environment;
 import org.springframework.util.StringUtils;
 import org.springframework.util.unit.DataSize;
@@ -32,8 +27,6 @@ final class NodeProperties {
     /** YAML turns the word off into false. */
     private static final Map<String, Integer> PORT_WORDS = Map.of("any", 0, "off", -1, "false", -1);
 
-    private static final Logger log = LoggerFactory.getLogger(NodeProperties.class);
-
     private NodeProperties() {}
 
     /** Starts from the defaults for an application, which has a web server of its own. */
@@ -45,7 +38,7 @@ final class NodeProperties {
         if (hasBackup(properties)) {
             node.backupBuckets(bucketsOfAllProperties(properties));
         }
-        return node.targets(targets(properties));
+        return node.targets(properties.targets());
     }
 
     private static boolean hasBackup(KeplerProperties properties) {
@@ -68,25 +61,6 @@ final class NodeProperties {
                 .toList();
     }
 
-    /** A developer's machine has no credentials for the backup, and a node that keeps away from discovery does not use it. */
-    static List<Target> targets(KeplerProperties properties) {
-        try {
-            return properties.targets();
-        } catch (SetupException incomplete) {
-            boolean staysAlone = properties.getOrDefault("discovery", Discovery.class) == Discovery.JDBC
-                    && !properties.getOrDefault("discovery-loopback", Boolean.class)
-                    && properties
-                            .get("bind-host", String.class)
-                            .map(HostText::isLoopback)
-                            .orElse(true);
-            if (!staysAlone || !hasBackup(properties)) {
-                throw incomplete;
-            }
-            log.info("this node is on loopback, and starts without targets: {}", incomplete.getMessage());
-            return List.of();
-        }
-    }
-
     /** Returns the type to which Spring converts the property. */
     static Class<?> typeOf(Setting<?> setting) {
         Class<?> type = setting.kind().type();
@@ -98,8 +72,10 @@ final class NodeProperties {
         try {
             read(setting, properties)
                     .map(value -> (T) value)
-                    // A port that is set counts as asked for, and the builder has the same default.
-                    .or(() -> Settings.NODE_PORTS.contains(setting) ? Optional.empty() : setting.springDefault())
+                    // A port or a kind of disks that is set counts as asked for, and the builder has the same default.
+                    .or(() -> Settings.NODE_PORTS.contains(setting) || setting.equals(Settings.DISKS)
+                            ? Optional.empty()
+                            : setting.springDefault())
                     .ifPresent(value -> node.set(setting, value));
         } catch (IllegalArgumentException refused) {
             throw properties.invalid(setting.name(), PropertyNames.translate(refused));

@@ -118,10 +118,7 @@ final class PropertyNames {
 
     /** Returns the message with properties in place of the variables and builder methods that it names. */
     static String translate(Exception failure) {
-        return inProperties(String.valueOf(failure.getMessage()));
-    }
-
-    static String inProperties(String message) {
+        String message = String.valueOf(failure.getMessage());
         return SETTING.matcher(ONE_WORD.matcher(message).replaceAll("kepler.$1"))
                 .replaceAll(word -> propertyFor(word.group()))
                 .replaceAll("(kepler\\.[a-z.-]+)(=true)?, \\1\\b", "$1$2")

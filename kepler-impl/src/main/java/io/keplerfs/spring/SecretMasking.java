@@ -20,7 +20,7 @@ final class SecretMasking {
     @Bean
     SanitizingFunction keplerSanitizingFunction(KeplerProperties properties) {
         List<String> secrets = Stream.of(
-                        NodeProperties.targets(properties).stream().flatMap(SecretMasking::secretsOf),
+                        properties.targets().stream().flatMap(SecretMasking::secretsOf),
                         SecretText.meant(properties.clusterSecrets()).stream(),
                         Stream.of("key", Settings.KEY_SECRET.name())
                                 .flatMap(name -> properties.get(name, String.class).stream())

@@ -155,7 +155,7 @@ class JdbcNodesTest {
     }
 
     @Test
-    void afterAForgottenVolumeHealthNamesTheFormerClusterUntilBothHaveMerged() throws Exception {
+    void afterAForgottenVolumeANodeWaitsForTheStatementAndTheFormerClusterCanStillMerge() throws Exception {
         KeplerNode old = start(options("a", 1));
         assertThat(old.awaitReady(PATIENCE)).isTrue();
         String former =
@@ -163,16 +163,14 @@ class JdbcNodesTest {
         old.cluster().createBucket("files").put("old", CONTENT);
         old.close();
 
-        KeplerNode waiting = start(options("b", 1).autopilot(true));
-        awaitReason(waiting, "founds no cluster", former);
-        waiting.close();
-
         KeplerNode second = start(options("b", 1));
-        assertThat(second.awaitReady(PATIENCE)).isTrue();
+        awaitReason(second, "founds no cluster", former);
+
+        pool.sql("DELETE FROM kepler_seeds WHERE label = 'shop'");
+        assertThat(second.awaitReady(PATIENCE.multipliedBy(2))).isTrue();
         second.cluster().createBucket("files").put("new", CONTENT);
-        awaitReason(second, "files may be missing", former);
         String clusters = "SELECT address FROM kepler_seeds WHERE label = 'shop'";
-        await().atMost(PATIENCE).until(() -> pool.sql(clusters).size() == 2);
+        await().atMost(PATIENCE).until(() -> pool.sql(clusters).size() == 1);
 
         KeplerNode back = start(options("a", 1));
         await().atMost(PATIENCE.multipliedBy(3)).until(() -> MergeAdvice.follow(back.cluster()));
@@ -186,7 +184,7 @@ class JdbcNodesTest {
     void aWaitingNodeSaysWhy() throws Exception {
         pool.sql("DROP TABLE kepler_seeds");
         pool.down = true;
-        KeplerNode node = start(options("a", 3).foundAfter(Duration.ZERO));
+        KeplerNode node = start(options("a", 3));
         awaitReason(node, "no connection to the database: nobody listens");
         assertThat(node.health().reason()).doesNotContain("tiger");
 

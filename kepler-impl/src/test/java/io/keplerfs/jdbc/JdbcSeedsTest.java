@@ -106,8 +106,6 @@ class JdbcSeedsTest extends SeedTableSuite {
 
     @Test
     void whatCannotWorkIsRefused() {
-        assertThatThrownBy(() -> started(shop(), options().expectedNodes(0), "a:1"))
-                .hasMessageContainingAll("expectedNodes", "may just be down");
         assertThatThrownBy(() -> started(node("a:1"), options(), "b:1")).hasMessageContaining("another running node");
         assertThatThrownBy(shop()::seeds).hasMessageContaining("knows no node");
         assertThatThrownBy(() -> JdbcSeeds.of(pool.source(), "x".repeat(101))).hasMessageContaining("1 to 100");

@@ -146,7 +146,7 @@ class LayersTest {
         layers.put("cluster.identity", owned);
         layers.put("cluster.replication", owned);
         layers.put("cluster.repair", with(owned, "cluster.replication", "cluster.monitor"));
-        layers.put("cluster.autopilot", with(owned, "cluster.repair"));
+        layers.put("cluster.autopilot", with(owned, "cluster.replication", "cluster.repair"));
         layers.put("json", List.of("base.wire"));
         layers.put("access", with(base, "json"));
         layers.put(

@@ -66,6 +66,7 @@ class ChunkChecksTest {
         InMemoryNetwork network = InMemoryNetwork.create();
         for (int i = 0; i < 3; i++) {
             nodes.add(KeplerNode.start(KeplerOptions.builder()
+                    .autopilot(false)
                     .label("n" + i)
                     .dataDirectory(root.resolve("n" + i))
                     .transport(network::newTransport)

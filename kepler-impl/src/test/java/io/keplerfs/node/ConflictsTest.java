@@ -381,6 +381,7 @@ class ConflictsTest {
     void aFastWriteSurvivesACrashBetweenItsAckAndItsDelivery(@TempDir Path directory) throws Exception {
         start();
         KeplerOptions.Builder onDisk = KeplerOptions.builder()
+                .autopilot(false)
                 .label("d")
                 .dataDirectory(directory)
                 .httpPort(KeplerOptions.NO_HTTP)

@@ -6,6 +6,7 @@ import io.keplerfs.InMemoryNetwork;
 import io.keplerfs.KeplerNode;
 import io.keplerfs.KeplerOptions;
 import io.keplerfs.admin.ViewStatus;
+import io.keplerfs.values.Disks;
 import io.keplerfs.values.OnShutdown;
 import java.time.Duration;
 import org.awaitility.Awaitility;
@@ -26,6 +27,7 @@ class OnShutdownTest {
     void theChoiceOverrulesTheDefault(OnShutdown choice, boolean autopilot, int remaining) throws Exception {
         KeplerNode first = KeplerNode.start(options("first")
                 .onShutdown(choice)
+                .disks(Disks.LASTING)
                 .autopilot(autopilot)
                 .expectedNodes(1)
                 .build());

@@ -88,7 +88,7 @@ class SeedProviderTest {
     @Test
     void nodesFoundOneClusterOnceTheirRegistryAnswers() throws Exception {
         SeedProvider registry = () -> {
-            if (nodes.size() < 2) {
+            if (nodes.size() < 3) {
                 throw new IOException("the registry is down");
             }
             return nodes.stream()
@@ -97,6 +97,7 @@ class SeedProviderTest {
         };
         KeplerNode a = start(options("a").seedProvider(registry));
         KeplerNode b = start(options("b").seedProvider(registry));
+        start(options("c").seedProvider(registry));
 
         assertThat(a.awaitReady(PATIENCE) && b.awaitReady(PATIENCE)).isTrue();
         assertThat(a.cluster().status().clusterId())
@@ -106,7 +107,7 @@ class SeedProviderTest {
     @Test
     void aNodeWhoseProviderNeverReturnsFoundsNoClusterAndCloses() throws Exception {
         Semaphore answer = new Semaphore(0);
-        KeplerNode node = start(options("a").foundAfter(Duration.ZERO).seedProvider(() -> {
+        KeplerNode node = start(options("a").expectedNodes(1).seedProvider(() -> {
             answer.acquireUninterruptibly();
             return List.of();
         }));

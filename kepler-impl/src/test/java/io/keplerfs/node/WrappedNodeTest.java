@@ -120,10 +120,8 @@ class WrappedNodeTest {
             }
         };
 
-        try (KeplerNode node = KeplerNode.start(KeplerOptions.inMemory("a", network)
-                .foundAfter(PATIENCE)
-                .wrapMembership(listing)
-                .build())) {
+        try (KeplerNode node = KeplerNode.start(
+                KeplerOptions.inMemory("a", network).wrapMembership(listing).build())) {
             await().atMost(PATIENCE)
                     .until(() -> node.health().ready() || node.health().reason().contains("other:4000"));
             assertThat(node.health().ready()).isFalse();

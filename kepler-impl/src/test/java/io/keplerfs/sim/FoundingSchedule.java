@@ -62,8 +62,7 @@ final class FoundingSchedule implements ViewNode.World {
             NodeId id = new NodeId(new UUID(random.nextLong(), number));
             NodeAddress address = new NodeAddress("host" + number, 0, 1, 1);
             MemberInfo info = new MemberInfo(id, "n" + number, "", 1, address, 1, MemberState.ALIVE);
-            ClusterFounding.Rules rules = new ClusterFounding.Rules(
-                    List.of("all:1"), this::seeds, 0, Duration.ofSeconds(30), Optional.empty());
+            ClusterFounding.Rules rules = new ClusterFounding.Rules(List.of("all:1"), this::seeds, 0, Optional.empty());
             SimStore store = new SimStore(loop, id, 50_000_000, Set.of(), row -> {});
             node = new ViewNode(FoundingSchedule.this, info, 0, rules, store);
             loop.after(Duration.ofMillis(startMillis), () -> {

@@ -23,6 +23,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.stream.IntStream;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -62,11 +63,7 @@ class FoundingTest {
 
         /** A node without seeds, which founds a cluster at once. */
         Founder(SimLoop loop, SimNetwork network, int number) {
-            this(
-                    loop,
-                    network,
-                    number,
-                    new ClusterFounding.Rules(List.of(), List::of, 0, Duration.ZERO, Optional.empty()));
+            this(loop, network, number, new ClusterFounding.Rules(List.of(), List::of, 0, Optional.empty()));
         }
 
         Founder(SimLoop loop, SimNetwork network, int number, ClusterFounding.Rules rules) {
@@ -151,7 +148,6 @@ class FoundingTest {
         "3, 0, false, false, 2",
         "2, 2, false, false, 1",
         "3, 3, true, true, 2",
-        "2, 0, false, false, 0",
         "3, 0, true, false, 0",
         "3, 3, true, false, 0"
     })
@@ -164,7 +160,6 @@ class FoundingTest {
                 List.of("all:1"),
                 () -> seeds,
                 expectedNodes,
-                Duration.ofSeconds(30),
                 Optional.empty(),
                 seedsExpire ? Optional.of(WITHOUT_HISTORY) : Optional.empty());
         Founder one = new Founder(loop, network, 1, rules);
@@ -180,18 +175,49 @@ class FoundingTest {
     }
 
     @Test
-    void aSeedThatIsAloneSaysWhomItWaitsForAndFoundsItsClusterInTheEnd() {
+    void aSeedThatIsAloneSaysWhomItWaitsForAndNeverFoundsACluster() {
         SimLoop loop = new SimLoop(1);
         Founder alone = new Founder(loop, new SimNetwork(loop, Weather.FINE), 1, rules(0));
 
-        loop.runUntil(() -> false, Duration.ofSeconds(29));
+        loop.runUntil(() -> false, Duration.ofHours(1));
+
         assertThat(alone.founding.progress())
                 .startsWith("waiting for 2 of 3 nodes to found the cluster. No answer from 10.0.0.8:1");
         assertThat(alone.views.clusterId()).isEmpty();
-        loop.runUntil(() -> false, Duration.ofSeconds(2));
+    }
 
-        assertThat(alone.views.ownership()).isPresent();
-        assertThat(alone.founding.progress()).isEmpty();
+    @ParameterizedTest
+    @CsvSource({
+        "1, 1, 1, true",
+        "2, 1, 1, false",
+        "2, 2, 2, true",
+        "3, 2, 2, false",
+        "3, 3, 3, true",
+        "3, 1, 3, false",
+        "5, 3, 3, true",
+        "6, 3, 3, false"
+    })
+    void byDefaultThreeNodesOrAllSeedsMustMeetAndAMajorityOfTheSeeds(
+            int addresses, int runningSeeds, int nodes, boolean founds) {
+        SimLoop loop = new SimLoop(1);
+        SimNetwork network = new SimNetwork(loop, Weather.FINE);
+        List<Membership.Seed> seeds = IntStream.rangeClosed(1, addresses)
+                .mapToObj(number -> number <= runningSeeds
+                        ? seed(number)
+                        : new Membership.Seed(seed(number).address(), Optional.empty(), false))
+                .toList();
+        ClusterFounding.Rules rules = new ClusterFounding.Rules(
+                seeds.stream().map(Membership.Seed::address).toList(), () -> seeds, 0, Optional.empty());
+        Founder one = new Founder(loop, network, 1, rules);
+        for (int number = 2; number <= nodes; number++) {
+            Founder other = new Founder(loop, network, number, rules);
+            one.tell(other);
+            other.tell(one);
+        }
+
+        loop.runUntil(() -> one.views.ownership().isPresent(), Duration.ofMinutes(2));
+
+        assertThat(one.views.ownership().isPresent()).isEqualTo(founds);
     }
 
     /** A node that lost its disk and has a typo in its secret. */
@@ -199,8 +225,8 @@ class FoundingTest {
     void aNodeFoundsNoClusterWhileASeedRefusesIt() {
         SimLoop loop = new SimLoop(1);
         AtomicReference<Membership.Seed> other = new AtomicReference<>(REFUSING);
-        ClusterFounding.Rules rules = new ClusterFounding.Rules(
-                List.of("all:1"), () -> List.of(seed(1), other.get()), 0, Duration.ofSeconds(30), Optional.empty());
+        ClusterFounding.Rules rules =
+                new ClusterFounding.Rules(List.of("all:1"), () -> List.of(seed(1), other.get()), 0, Optional.empty());
         Founder refused = new Founder(loop, new SimNetwork(loop, Weather.FINE), 1, rules);
 
         loop.runUntil(() -> false, Duration.ofHours(1));
@@ -208,10 +234,8 @@ class FoundingTest {
         assertThat(refused.founding.progress()).contains("refused by 10.0.0.9:1", "CLUSTER_SECRET");
 
         other.set(SILENT);
-        loop.runUntil(() -> false, Duration.ofSeconds(29));
+        loop.runUntil(() -> false, Duration.ofHours(1));
         assertThat(refused.views.clusterId()).isEmpty();
-        loop.runUntil(() -> false, Duration.ofSeconds(2));
-        assertThat(refused.views.clusterId()).isPresent();
     }
 
     @Test
@@ -219,7 +243,7 @@ class FoundingTest {
         SimLoop loop = new SimLoop(1);
         AtomicReference<List<Membership.Seed>> known = new AtomicReference<>(List.of(seed(1), SILENT));
         ClusterFounding.Rules rules = new ClusterFounding.Rules(
-                List.of("all:1"), known::get, 1, Duration.ZERO, Optional.empty(), Optional.of(WITHOUT_HISTORY));
+                List.of("all:1"), known::get, 1, Optional.empty(), Optional.of(WITHOUT_HISTORY));
         Founder empty = new Founder(loop, new SimNetwork(loop, Weather.FINE), 1, rules);
 
         loop.runUntil(() -> false, Duration.ofMinutes(2));
@@ -231,10 +255,10 @@ class FoundingTest {
     }
 
     @Test
-    void aMajorityFoundsAClusterAlthoughOneSeedRefuses() {
+    void theExpectedNodesFoundAClusterAlthoughOneSeedRefuses() {
         SimLoop loop = new SimLoop(1);
         SimNetwork network = new SimNetwork(loop, Weather.FINE);
-        ClusterFounding.Rules rules = rules("all:1", 0, seed(1), seed(2), REFUSING);
+        ClusterFounding.Rules rules = rules("all:1", 2, seed(1), seed(2), REFUSING);
         Founder one = new Founder(loop, network, 1, rules);
         Founder two = new Founder(loop, network, 2, rules);
         one.tell(two);
@@ -250,7 +274,7 @@ class FoundingTest {
     void aFounderTakesTheHighestLevelThatItsSeedsKnow(FormatLevel ofSeed) {
         SimLoop loop = new SimLoop(1);
         SimNetwork network = new SimNetwork(loop, Weather.FINE);
-        ClusterFounding.Rules rules = rules("all:1", 0, seed(1), seed(2));
+        ClusterFounding.Rules rules = rules("all:1", 2, seed(1), seed(2));
         Founder one = new Founder(loop, network, 1, rules);
         Founder two = new Founder(loop, network, 2, rules, new Release("other", 1, ofSeed.number()));
         one.tell(two);
@@ -266,8 +290,7 @@ class FoundingTest {
     void aNodeNeitherJoinsNorFoundsWhileTheClusterThatGreetsItHasNotToldItsRelease() {
         SimLoop loop = new SimLoop(1);
         SimNetwork network = new SimNetwork(loop, Weather.FINE);
-        ClusterFounding.Rules alone =
-                new ClusterFounding.Rules(List.of(), List::of, 0, Duration.ZERO, Optional.empty());
+        ClusterFounding.Rules alone = new ClusterFounding.Rules(List.of(), List::of, 0, Optional.empty());
         Founder member = new Founder(loop, network, 1, alone);
         loop.runUntil(() -> false, Duration.ofSeconds(5));
         Founder empty = new Founder(loop, network, 2, alone);
@@ -290,7 +313,7 @@ class FoundingTest {
     void aFounderWaitsForTheReleasesAndNeverFallsBackForLackOfAnswers(int cutSeconds, FormatLevel expected) {
         SimLoop loop = new SimLoop(1);
         SimNetwork network = new SimNetwork(loop, Weather.FINE);
-        ClusterFounding.Rules rules = rules("all:1", 0, seed(1), seed(2));
+        ClusterFounding.Rules rules = rules("all:1", 2, seed(1), seed(2));
         Founder one = new Founder(loop, network, 1, rules);
         Founder old = new Founder(loop, network, 2, rules, OldFormats.LAST_RELEASE);
         network.cut(one.info.id(), old.info.id());
@@ -324,10 +347,7 @@ class FoundingTest {
         SimNetwork network = new SimNetwork(loop, Weather.FINE);
         Founder old = new Founder(loop, network, 2, rules("one:1", 0, seed(1)), OldFormats.LAST_RELEASE);
         Founder one = new Founder(
-                loop,
-                network,
-                1,
-                new ClusterFounding.Rules(List.of(), List::of, expectedNodes, Duration.ZERO, Optional.empty()));
+                loop, network, 1, new ClusterFounding.Rules(List.of(), List::of, expectedNodes, Optional.empty()));
         if (lateSeconds == 0) {
             one.founding.met(old.info, old.founding.card());
         }
@@ -351,12 +371,9 @@ class FoundingTest {
         loop.runUntil(() -> false, Duration.ofSeconds(3));
         assertThat(first.views.ownership()).isPresent();
         assertThat(alone.views.ownership()).isPresent();
-        loop.runUntil(() -> false, Duration.ofSeconds(26));
+        loop.runUntil(() -> false, Duration.ofHours(1));
         assertThat(named.views.clusterId()).isEmpty();
-        assertThat(named.founding.progress()).contains("all:1", "EXPECTED_NODES=1");
-        loop.runUntil(() -> false, Duration.ofSeconds(2));
-
-        assertThat(named.views.ownership()).isPresent();
+        assertThat(named.founding.progress()).contains("waiting for 2 of 3", "EXPECTED_NODES");
     }
 
     @Test
@@ -386,8 +403,7 @@ class FoundingTest {
     }
 
     private static ClusterFounding.Rules rules(String configured, int expectedNodes, Membership.Seed... known) {
-        return new ClusterFounding.Rules(
-                List.of(configured), () -> List.of(known), expectedNodes, Duration.ofSeconds(30), Optional.empty());
+        return new ClusterFounding.Rules(List.of(configured), () -> List.of(known), expectedNodes, Optional.empty());
     }
 
     private static Membership.Seed seed(int number) {

@@ -32,6 +32,7 @@ import io.keplerfs.cluster.view.ViewPolicy;
 import io.keplerfs.cluster.view.ViewProposer;
 import io.keplerfs.cluster.view.ViewProposer.EvictionCheck;
 import io.keplerfs.cluster.view.Views;
+import io.keplerfs.cluster.view.policy.Autopilot;
 import io.keplerfs.cluster.view.release.Release;
 import io.keplerfs.spi.Ballot;
 import io.keplerfs.spi.Lane;
@@ -114,8 +115,7 @@ final class ViewNode implements SimHost {
                 world,
                 info,
                 skewMillis,
-                new ClusterFounding.Rules(
-                        founds ? List.of() : List.of("seed:1"), List::of, 0, Duration.ofSeconds(30), Optional.empty()),
+                new ClusterFounding.Rules(founds ? List.of() : List.of("seed:1"), List::of, 0, Optional.empty()),
                 store);
     }
 
@@ -167,7 +167,7 @@ final class ViewNode implements SimHost {
         HybridClock.open(life, store, info.id()).thenAccept(clock -> {
             Registers made = new Registers(life, rpc, clock, ownerLookup(own));
             registers = made;
-            ViewPolicy policy = new ViewPolicy(world.evictAfter(), true, world.minimumOwners());
+            ViewPolicy policy = new ViewPolicy(world.evictAfter(), true, world.minimumOwners(), Autopilot.LEAVING);
             ViewProposer proposer = new ViewProposer(
                     life,
                     rpc,

@@ -4,9 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
-import ch.qos.logback.classic.Logger;
-import ch.qos.logback.classic.spi.ILoggingEvent;
-import ch.qos.logback.core.read.ListAppender;
 import io.keplerfs.InMemoryNetwork;
 import io.keplerfs.KeplerNode;
 import io.keplerfs.admin.ViewStatus;
@@ -14,19 +11,15 @@ import io.keplerfs.node.Provisioning;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
-import org.h2.jdbcx.JdbcDataSource;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.function.ThrowingConsumer;
-import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
-import org.slf4j.LoggerFactory;
 import org.springframework.beans.factory.InitializingBean;
 import org.springframework.boot.ApplicationRunner;
 import org.springframework.boot.Banner;
@@ -105,16 +98,11 @@ class ApplicationProgressTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"enabled=true, 1", "on-shutdown=leave, 2"})
-    void anAutopilotIsReadyOnceItOwnsDataAndDrainsUnlessThatIsOverruled(String property, int remaining)
+    @CsvSource({"enabled=true, 1", "on-shutdown=leave, 2", "autopilot=false, 2"})
+    void anApplicationIsReadyOnceItOwnsDataAndDrainsUnlessThatIsOverruled(String property, int remaining)
             throws Exception {
-        try (var context = start(
-                NOTHING,
-                NOTHING,
-                "--kepler.autopilot=true",
-                "--kepler.expected-nodes=1",
-                "--kepler.http-port=0",
-                "--kepler." + property)) {
+        try (var context =
+                start(NOTHING, NOTHING, "--kepler.minimum-owners=1", "--kepler.http-port=0", "--kepler." + property)) {
             HttpRequest probe = HttpRequest.newBuilder(context.getBean(KeplerNode.class)
                             .httpUri()
                             .orElseThrow()
@@ -126,48 +114,6 @@ class ApplicationProgressTest {
             assertThat(members()).hasSize(2);
         }
         await().until(() -> members().size() == remaining);
-    }
-
-    @ParameterizedTest
-    @CsvSource({
-        "expected-nodes=0, autopilot needs kepler.expected-nodes",
-        "minimum-owners=3, kepler.minimum-owners is 3"
-    })
-    void anAutopilotThatCannotWorkFailsTheStart(String property, String message) {
-        Applications.inMemory()
-                .withPropertyValues("kepler.autopilot=true", "kepler.expected-nodes=2")
-                .withPropertyValues("kepler." + property)
-                .run(context -> assertThat(Applications.analysis(context.getStartupFailure()))
-                        .contains(message));
-    }
-
-    @ParameterizedTest
-    @CsvSource({"enabled=true, 1", "autopilot=true, 0", "disks=lasting, 0", "on-shutdown=leave, 0"})
-    void discoveryWarnsIfNothingSaysWhatAStopDoes(String property, int warnings, @TempDir Path directory) {
-        ListAppender<ILoggingEvent> lines = new ListAppender<>();
-        Logger log = (Logger) LoggerFactory.getLogger(NodeConfiguration.class);
-        String thread = Thread.currentThread().getName();
-        lines.start();
-        log.addAppender(lines);
-        try {
-            Applications.plain()
-                    .withBean(JdbcDataSource.class)
-                    .withPropertyValues(
-                            "spring.application.name=shop",
-                            "kepler.data-directory=" + directory,
-                            "kepler.gossip-port=0",
-                            "kepler.transfer-port=0",
-                            "kepler.discovery=jdbc",
-                            "kepler.expected-nodes=3",
-                            "kepler." + property)
-                    .run(context -> assertThat(context).hasNotFailed());
-        } finally {
-            log.detachAppender(lines);
-        }
-        assertThat(lines.list)
-                .filteredOn(line ->
-                        line.getThreadName().equals(thread) && line.getMessage().contains("Set kepler.disks"))
-                .hasSize(warnings);
     }
 
     private List<String> members() throws Exception {

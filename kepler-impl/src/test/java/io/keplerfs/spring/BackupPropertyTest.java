@@ -69,18 +69,19 @@ class BackupPropertyTest {
         assertThatThrownBy(() -> KeplerNode.start(options).close()).hasMessageContaining("nothing backs them up");
     }
 
-    @Test
-    void aLaptopRunsWithoutTheBackupAndItsCredentials() {
-        application("${BACKUP_URL}", "${BACKUP_KEY}", "${BACKUP_SECRET}")
+    @ParameterizedTest
+    @CsvSource({
+        "lasting, backup=offsite, kepler.backup is 'offsite'",
+        "lasting, restore-from=offsite, kepler.restore-from is 'offsite'",
+        "temporary, backup=none, kepler.disks is temporary"
+    })
+    void aNodeThatIgnoresItsDiscoveryDoesNotStartWithWhatNeedsIt(String disks, String property, String message) {
+        application("http://127.0.0.1:9", "key", "secret")
                 .withBean(DataSource.class, BackupPropertyTest::database)
-                .withPropertyValues("kepler.discovery=jdbc", "kepler.discovery-name=shop", "kepler.cluster-secret=")
-                .run(context -> {
-                    KeplerNode node = context.getBean(KeplerNode.class);
-                    node.cluster().bucket("files").put("a", new byte[1]);
-
-                    assertThat(node.health().reason()).contains("makes no backup and restores none");
-                    assertThat(node.cluster().admin().mirrors().list()).isEmpty();
-                });
+                .withPropertyValues("kepler.discovery=jdbc", "kepler.discovery-name=shop", "kepler.backup=none")
+                .withPropertyValues("kepler.disks=" + disks, "kepler." + property)
+                .run(context -> assertThat(Applications.analysis(context.getStartupFailure()))
+                        .contains(message, "kepler.bind-host", "kepler.discovery-loopback"));
     }
 
     @Test

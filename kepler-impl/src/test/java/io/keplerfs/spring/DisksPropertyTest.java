@@ -6,17 +6,12 @@ import static org.awaitility.Awaitility.await;
 import io.keplerfs.InMemoryNetwork;
 import io.keplerfs.KeplerNode;
 import io.keplerfs.KeplerOptions;
-import io.keplerfs.SeedProvider;
 import io.keplerfs.node.Provisioning;
-import io.keplerfs.values.Disks;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
-import java.nio.file.Path;
-import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
@@ -26,8 +21,7 @@ class DisksPropertyTest {
     @CsvSource({
         "temporary, enabled=true, by setting kepler.backup to none",
         "temporary, backup=offsite, this node has no target",
-        "lasting, autopilot=false, kepler.autopilot is false",
-        "lasting, seeds=127.0.0.1:4001, kepler.disks needs kepler.expected-nodes",
+        "temporary, autopilot=false, kepler.autopilot is false",
         "forever, enabled=true, kepler.disks is invalid"
     })
     void aCombinationThatCannotWorkFailsTheStart(String disks, String property, String message) {
@@ -38,22 +32,18 @@ class DisksPropertyTest {
     }
 
     @Test
-    void aProviderThatChoosesNoFounderNeedsExpectedNodes(@TempDir Path directory) {
-        Applications.plain()
-                .withBean(SeedProvider.class, () -> List::of)
-                .withPropertyValues("kepler.disks=lasting", "kepler.label=a", "kepler.data-directory=" + directory)
+    void theAutopilotNeedsTheKindOfDisks() {
+        Applications.inMemory()
+                .withPropertyValues("kepler.autopilot=true", "kepler.expected-nodes=3")
                 .run(context -> assertThat(Applications.analysis(context.getStartupFailure()))
-                        .contains("kepler.disks needs kepler.expected-nodes"));
+                        .contains("Replace it with kepler.disks"));
     }
 
     @Test
     @Tag("long")
     void bothProbesPassDuringAnOutageOfFilesAndSaySo() throws Exception {
         InMemoryNetwork network = InMemoryNetwork.create();
-        KeplerOptions options = KeplerOptions.inMemory("a", network)
-                .disks(Disks.LASTING)
-                .httpPort(0)
-                .build();
+        KeplerOptions options = KeplerOptions.inMemory("a", network).httpPort(0).build();
         try (KeplerNode node = KeplerNode.start(options)) {
             await().until(() ->
                     HealthReport.readiness(node, new Provisioning()).status().equals(HealthReport.UP));

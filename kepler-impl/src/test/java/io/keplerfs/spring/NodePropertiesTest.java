@@ -44,6 +44,7 @@ class NodePropertiesTest {
 
     /** These take objects, so a customizer sets them. */
     private static final Set<String> ONLY_IN_CODE = Set.of(
+            "leaveByDefault",
             "build",
             "set",
             "transport",
@@ -168,7 +169,7 @@ class NodePropertiesTest {
     @Test
     void eachPropertySetsTheOptionOfItsName() {
         String properties = """
-                label=a dataDirectory=here seeds=x:1,y:2 foundAfter=PT1S expectedNodes=2 bindHost=0.0.0.0 advertiseHost=a.example
+                label=a dataDirectory=here seeds=x:1,y:2 expectedNodes=2 bindHost=0.0.0.0 advertiseHost=a.example
                 httpPort=1 gossipPort=2 transferPort=3 replicationFactor=5 chunkSizeBytes=65536 inlineLimitBytes=7 zone=z weight=9
                 rebalanceBytesPerSecond=1000001 allowInsecureNetwork=true evictAfter=PT6S replaceSameLabel=false minimumOwners=4
                 conflictRetention=PT7S collectAfter=PT8S trashRetention=PT9S fsync=false network=WAN probeInterval=PT11S

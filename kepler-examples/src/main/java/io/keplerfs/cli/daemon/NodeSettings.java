@@ -68,7 +68,7 @@ record NodeSettings(KeplerOptions options, Duration stopDelay, List<Effective> e
 
     /** Reads the variables, and collects all problems before it fails. */
     private static final class Reading {
-        private final KeplerOptions.Builder options = KeplerOptions.builder();
+        private final KeplerOptions.Builder options = KeplerOptions.builder().leaveByDefault();
         private final List<String> problems = new ArrayList<>();
         private final List<Effective> effective = new ArrayList<>();
         private final Set<Setting<?>> given = new HashSet<>();

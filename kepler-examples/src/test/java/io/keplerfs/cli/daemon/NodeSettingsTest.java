@@ -28,6 +28,15 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 class NodeSettingsTest {
+    @Test
+    void aServerOnlyLeavesUnlessItStatesItsDisks() {
+        assertThat(read(Map.of("NODE_ID", "a")).options().onShutdown()).contains(OnShutdown.LEAVE);
+        assertThat(read(Map.of("NODE_ID", "a", "DISKS", "temporary", "BACKUP", "none"))
+                        .options()
+                        .onShutdown())
+                .isEmpty();
+    }
+
     private static NodeSettings read(Map<String, String> environment) {
         return NodeSettings.read(ConfigFile.NONE, environment, Map.of());
     }
@@ -98,7 +107,6 @@ class NodeSettingsTest {
         environment.put("DRAIN_TIMEOUT_S", "90");
         environment.put("COMPRESS", "true");
         environment.put("SEEDS", "10.0.0.1:4000, [::1]:4002");
-        environment.put("FOUND_AFTER_S", "90");
         environment.put("EXPECTED_NODES", "4");
         environment.put("REPLICATION_FACTOR", "5");
         environment.put("CHUNK_SIZE_MB", "8");
@@ -163,7 +171,6 @@ class NodeSettingsTest {
         assertThat(options.gossipPort()).isEqualTo(4001);
         assertThat(options.transferPort()).isZero();
         assertThat(options.seeds()).containsExactly("10.0.0.1:4000", "[::1]:4002");
-        assertThat(options.foundAfter()).isEqualTo(Duration.ofSeconds(90));
         assertThat(options.expectedNodes()).isEqualTo(4);
         assertThat(options.replicationFactor()).isEqualTo(5);
         assertThat(options.chunkSizeBytes()).isEqualTo(8 << 20);

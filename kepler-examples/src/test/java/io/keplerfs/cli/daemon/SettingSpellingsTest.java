@@ -43,7 +43,6 @@ class SettingSpellingsTest {
             entry("COMPRESS", "true|yes|on|1"),
             entry("OWNS_DATA", "false|no|off|0"),
             entry("SEEDS", "a:4001,[::1]:4001|a, ::1|a;[::1];|[a, \"[::1]:4001\"]"),
-            entry("FOUND_AFTER_S", "90|90s|1m30s|1.5 minutes|PT1M30S"),
             entry("EXPECTED_NODES", "4"),
             entry("AUTOPILOT", "true|yes|on|1"),
             entry("ON_SHUTDOWN", "drain"),

@@ -34,7 +34,6 @@ class FoundingIT {
             String seed = "127.0.0.1:" + member.port("GOSSIP_PORT");
             member.with("CLUSTER_SECRET", "you-must-change-this-secret").start();
             replaced.with("SEEDS", seed + ",127.0.0.1:" + replaced.port("GOSSIP_PORT"))
-                    .with("FOUND_AFTER_S", "60")
                     .with("CLUSTER_SECRET", "you-must-change-this-secrte")
                     .start();
 

@@ -8,6 +8,8 @@ enum StopState {
     ASKING_FOR_DRAIN(false),
     /** Enough owners remain once the new nodes have joined. */
     AWAITING_NEW_NODES(false),
+    /** The node has been told to drain, and waits for a new node to start. */
+    AWAITING_SUCCESSOR(false),
     /** The node keeps its place, and first sends its fast writes and their chunks. */
     DELIVERING(false),
     DRAINING(false),
@@ -17,7 +19,7 @@ enum StopState {
     /** The node has nothing to hand over. */
     OUTSIDE(true),
     HANDED_OVER(true),
-    /** Only dead owners hold the drain up. */
+    /** Only dead or full owners hold the drain up. */
     HANDED_TO_LIVING(true),
     /** The others have evicted the node during its drain. */
     EVICTED(true),

@@ -7,6 +7,7 @@ import io.keplerfs.spi.ClusterCard;
 import io.keplerfs.spi.MemberInfo;
 import io.keplerfs.spi.Membership;
 import io.keplerfs.spi.Store;
+import io.keplerfs.text.HostText;
 import io.keplerfs.values.NodeId;
 import java.time.Duration;
 import java.util.HashMap;
@@ -33,8 +34,8 @@ import org.slf4j.LoggerFactory;
  * <ul>
  *   <li>A node without seeds founds a cluster of its own. Nodes that its membership finds by itself count as seeds.
  *   <li>A node with seeds asks them, and joins the cluster of any that has one. If none has, one of the seeds founds it.
- *       {@link FoundingVote} decides which. While a seed refuses this node, only a majority may found one, because the
- *       seed may have a cluster already.
+ *       {@link FoundingVote} decides which. A seed that is silent or refuses this node may have a cluster, so no time replaces
+ *       the votes of the expected nodes.
  *   <li>If two clusters meet, an empty cluster of one node dissolves and its node joins the other. Clusters with data
  *       are left to {@link ClusterMerge}.
  * </ul>
@@ -47,8 +48,7 @@ public final class ClusterFounding implements ClusterEntry {
      *
      * @param seeds {@code host:gossip_port} of the seeds, empty if the node needs none
      * @param known returns what the membership knows of them, see {@link Membership#seeds}. Thread-safe
-     * @param expectedNodes number of nodes that must have met, 0 for a majority of the seeds
-     * @param foundAfter time after which silent seeds are no longer waited for, if no number is expected
+     * @param expectedNodes number of nodes that must have met, 0 for the default
      * @param obstacle why this node may only join a cluster, if so
      * @param registry present if each seed is a node that has entered itself into a registry
      */
@@ -56,7 +56,6 @@ public final class ClusterFounding implements ClusterEntry {
             List<String> seeds,
             Supplier<List<Membership.Seed>> known,
             int expectedNodes,
-            Duration foundAfter,
             Optional<String> obstacle,
             Optional<Registry> registry) {
 
@@ -64,9 +63,8 @@ public final class ClusterFounding implements ClusterEntry {
                 List<String> seeds,
                 Supplier<List<Membership.Seed>> known,
                 int expectedNodes,
-                Duration foundAfter,
                 Optional<String> obstacle) {
-            this(seeds, known, expectedNodes, foundAfter, obstacle, Optional.empty());
+            this(seeds, known, expectedNodes, obstacle, Optional.empty());
         }
     }
 
@@ -92,6 +90,9 @@ public final class ClusterFounding implements ClusterEntry {
     /** The advice after a refusal by a node from a registry. It may be in production, and this one may use a copy of its database. */
     static final String KEEP_SECRETS_APART =
             "Check that each node has the secret and the database of its own environment. Two environments must never share a secret";
+
+    /** So many nodes must meet by default. They are the usual number of replicas. */
+    private static final int USUAL_NODES = 3;
 
     private static final Duration LOOK_EVERY = Duration.ofMillis(500);
     /** Members let a new node into their view within seconds. */
@@ -136,7 +137,7 @@ public final class ClusterFounding implements ClusterEntry {
     private volatile @Nullable NodeId metAt;
     /** Whether the cluster that this node has met there cannot dissolve. That is assumed of the choice of an earlier run. */
     private boolean isChoiceLasting = true;
-    /** When this node last began to look for a cluster or to wait for the view of one, or was last refused by a seed. */
+    /** When this node last began to wait for the view of a cluster. */
     private long waitingSinceNanos;
     /** Since when this node has been elected without a break. */
     private OptionalLong electedSinceNanos = OptionalLong.empty();
@@ -271,7 +272,6 @@ public final class ClusterFounding implements ClusterEntry {
         // The vote of this node alone would elect it, although the only owner may just be restarting.
         boolean awaitsOwner = rules.registry().isPresent() && rules.expectedNodes() == 1 && !silent.isEmpty();
         if (!refusing.isEmpty()) {
-            waitingSinceNanos = loop.nanoTime();
             progress = refusal(refusing);
         } else if (awaitsOwner) {
             progress = "waiting for " + silent + ", which may have the data, until it answers or its entry expires";
@@ -282,13 +282,6 @@ public final class ClusterFounding implements ClusterEntry {
         if (awaitsOwner || !vote.isCandidate() || !isElected(seeds)) {
             electedSinceNanos = OptionalLong.empty();
         } else if (!waitsForReleases() && !waitsForClaim()) {
-            if (!silent.isEmpty() && !vote.hasMajorityOf(seeds) && rules.expectedNodes() == 0) {
-                log.warn(
-                        "this node founds a cluster without the seeds {}, which have not answered for {} s. If they "
-                                + "have a cluster, stop this node and correct SEEDS",
-                        silent,
-                        rules.foundAfter().toSeconds());
-            }
             found(haveAllMet(seeds) ? vote.others() : Set.of());
         }
     }
@@ -364,34 +357,40 @@ public final class ClusterFounding implements ClusterEntry {
         return seed.node().equals(Optional.of(self.id()));
     }
 
-    /** A name may get the addresses of other nodes later. A configured IP address says that this node is the only seed. */
-    private boolean isAloneBehindName(List<Membership.Seed> seeds) {
-        return seeds.stream().allMatch(seed -> isSelf(seed) && !rules.seeds().contains(seed.address()));
+    /** A name may get the addresses of other nodes later, and so may a seed provider. A node without seeds expects nobody. */
+    private long expectedNodes(List<Membership.Seed> seeds) {
+        if (rules.expectedNodes() > 0) {
+            return rules.expectedNodes();
+        } else if (!rules.seeds().stream().allMatch(HostText::isAddress)) {
+            return USUAL_NODES;
+        }
+        long nodes = seeds.stream()
+                .map(seed -> seed.node().map(NodeId::toString).orElse(seed.address()))
+                .distinct()
+                .count();
+        return rules.seeds().isEmpty() ? 1 : Math.min(USUAL_NODES, nodes);
     }
 
     private boolean isElected(List<Membership.Seed> seeds) {
-        if (rules.expectedNodes() > 0) {
-            return vote.votes() >= rules.expectedNodes();
-        }
-        return (vote.hasMajorityOf(seeds) && !isAloneBehindName(seeds))
-                || (hasWaited(rules.foundAfter()) && vote.votes() == vote.voters());
+        return vote.votes() >= expectedNodes(seeds) && (!needsMajority() || vote.hasMajorityOf(seeds));
+    }
+
+    /** Among many seeds, the usual number could meet twice, or consist of nodes that are no seeds. A registry also lists dead nodes. */
+    private boolean needsMajority() {
+        return rules.expectedNodes() == 0 && rules.registry().isEmpty();
     }
 
     private String progress(List<Membership.Seed> seeds) {
-        boolean counted = rules.expectedNodes() > 0;
-        long all = counted ? rules.expectedNodes() : seeds.size();
-        long met = counted
-                ? vote.voters()
-                : seeds.stream().filter(seed -> seed.node().isPresent()).count();
-        if (met < all) {
-            return "waiting for " + (all - met) + " of " + all + " nodes to found the cluster";
+        long all = expectedNodes(seeds);
+        long answering = seeds.stream().filter(seed -> seed.node().isPresent()).count();
+        if (vote.voters() < all) {
+            return "waiting for " + (all - vote.voters()) + " of " + all + " nodes to found the cluster"
+                    + (rules.expectedNodes() == 0 && answering == seeds.size()
+                            ? ". If you run fewer, set EXPECTED_NODES (expectedNodes)"
+                            : "");
         }
-        return !counted && isAloneBehindName(seeds)
-                ? "waiting for other nodes, because " + String.join(", ", rules.seeds())
-                        + " has only the address of this one. "
-                        + "It founds a cluster alone after "
-                        + rules.foundAfter().toSeconds()
-                        + " s, or at once with EXPECTED_NODES=1"
+        return needsMajority() && 2 * answering <= seeds.size()
+                ? "waiting for a majority of the " + seeds.size() + " seeds to found the cluster"
                 : "all " + all + " nodes have met, and one of them is about to found the cluster";
     }
 

@@ -30,7 +30,7 @@ import org.slf4j.LoggerFactory;
  * <p>A new node with the label of a dead member takes its place at once. So a node that lost its disk costs the cluster
  * no owner. While the member with this label answers, the new node stays out.
  *
- * <p>With an {@link Autopilot}, any new node waits outside the view while an owner is dead, and then takes its place. If it joined beside
+ * <p>If the {@link Autopilot} evicts early, any new node waits outside the view while an owner is dead, and then takes its place. If it joined beside
  * the dead one and was stopped again, two owners of some files would be missing.
  */
 final class NextView {
@@ -46,6 +46,10 @@ final class NextView {
     private final Predicate<NodeId> hasOnlyReplicas;
     /** Since when each member has been dead without a break. A restart counts from zero, which only delays an eviction. */
     private final Map<NodeId, Long> deadSinceNanos = new HashMap<>();
+    /** How many owners the view had when each of them died. A further one is its replacement. */
+    private final Map<NodeId, Integer> ownersAtDeath = new HashMap<>();
+    /** The dead members that have announced their stop. */
+    private Set<NodeId> stopped = Set.of();
     /** New nodes that the log has named, because a live member has their label. */
     private final Set<NodeId> keptOut = new HashSet<>();
 
@@ -74,6 +78,12 @@ final class NextView {
                 .collect(Collectors.toSet());
         deadSinceNanos.keySet().retainAll(dead);
         dead.forEach(id -> deadSinceNanos.putIfAbsent(id, nowNanos));
+        ownersAtDeath.keySet().retainAll(dead);
+        dead.forEach(id -> ownersAtDeath.putIfAbsent(id, view.owners().size()));
+        stopped = members.values().stream()
+                .filter(info -> info.state() == MemberState.LEFT)
+                .map(MemberInfo::id)
+                .collect(Collectors.toSet());
         waiting = admissible(view, members);
     }
 
@@ -265,11 +275,12 @@ final class NextView {
         } else if (!policy.canSpareOwner(current, joining)) {
             return Eviction.Blocked.TOO_FEW_NODES;
         }
+        boolean hasReplacement =
+                !joining.isEmpty() || current.owners().size() > ownersAtDeath.getOrDefault(id, Integer.MAX_VALUE);
         // A platform may put the replacement into another zone, and never use the old one again.
-        boolean hasLostZone = ViewPolicy.hasLostZone(current, dead, joining);
-        return hasLostZone && joining.isEmpty()
+        return ViewPolicy.hasLostZone(current, dead, joining) && joining.isEmpty()
                 ? Eviction.Blocked.WHOLE_ZONE
-                : due(id, policy.waitForOwner(current, !joining.isEmpty(), hasLostZone), nowNanos);
+                : due(id, policy.waitForOwner(current, hasReplacement, stopped.contains(id)), nowNanos);
     }
 
     private Eviction due(NodeId id, Duration after, long nowNanos) {

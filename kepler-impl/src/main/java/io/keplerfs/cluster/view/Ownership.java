@@ -206,6 +206,12 @@ public record Ownership(View current, Optional<View> next, Set<NodeId> synced) {
         return !isMajority(current.ring().voters(Ring.MAX_VOTERS), nodes::contains) || writableShare(nodes) < 1;
     }
 
+    /** Whether each partition of the current view has an owner among these nodes. */
+    public boolean isCoveredBy(Set<NodeId> nodes) {
+        return IntStream.iterate(0, at -> at < current.ring().partitions(), current.ring()::rangeEnd)
+                .allMatch(first -> current.ring().owners(first).stream().anyMatch(nodes::contains));
+    }
+
     /** Share of the partitions that can be written while only these nodes answer, 0 to 1. */
     public double writableShare(Set<NodeId> answering) {
         if (answering.containsAll(allMembers())) {

@@ -134,24 +134,23 @@ public record ViewAdmin(
      * @param silent owners that may be dead. Nothing changes while the next majority would depend on them
      */
     public CompletableFuture<View> drainForStop(
-            int ownersAtStop, List<NodeId> alsoStopping, Set<NodeId> silent, BooleanSupplier isStillWanted) {
+            List<NodeId> alsoStopping, Set<NodeId> silent, BooleanSupplier isStillWanted) {
         return proposer.request(
                 TIMEOUT,
-                current -> isStillWanted.getAsBoolean()
-                                && leavesEnoughOwners(current, ownersAtStop, /* withNewNodes= */ false)
-                        ? afterStop(current, ownersAtStop, alsoStopping, silent)
+                current -> isStillWanted.getAsBoolean() && leavesEnoughOwners(current, /* withNewNodes= */ false)
+                        ? afterStop(current, alsoStopping, silent)
                         : current);
     }
 
-    private View afterStop(View current, int ownersAtStop, List<NodeId> alsoStopping, Set<NodeId> silent) {
-        View next = withoutDeadInTheWay(current, ownersAtStop);
+    private View afterStop(View current, List<NodeId> alsoStopping, Set<NodeId> silent) {
+        View next = withoutDeadInTheWay(current);
         Set<NodeId> absent = Sets.union(deadAmong(next.ids()), silent);
-        if (!policy.allowsDrainForStop(rpc.self(), next, absent, 0, ownersAtStop)) {
+        if (!policy.allowsDrainForStop(rpc.self(), next, absent, 0, insists())) {
             return current;
         }
         next = current.successor(draining(next, rpc.self(), true));
         for (NodeId other : alsoStopping) {
-            if (policy.allowsDrainForStop(other, next, absent, 0, ownersAtStop)) {
+            if (policy.allowsDrainForStop(other, next, absent, 0, insists())) {
                 next = current.successor(draining(next, other, true));
             }
         }
@@ -162,9 +161,9 @@ public record ViewAdmin(
      * A final stop evicts the dead owners if those that remain would be no majority beside them. The living owners have every
      * acknowledged write, because they are still a majority.
      */
-    private View withoutDeadInTheWay(View view, int ownersAtStop) {
+    private View withoutDeadInTheWay(View view) {
         if (!policy.isStopFinal(view)
-                || policy.allowsDrainForStop(rpc.self(), view, deadAmong(view.ids()), 0, ownersAtStop)) {
+                || policy.allowsDrainForStop(rpc.self(), view, deadAmong(view.ids()), 0, insists())) {
             return view;
         }
         Set<NodeId> evicted = evictableForShrink(view);
@@ -174,7 +173,7 @@ public record ViewAdmin(
     }
 
     /** Whether the floor of the autopilot holds without this node. A new node with the label of a member adds no owner. */
-    public boolean leavesEnoughOwners(View view, int ownersAtStop, boolean withNewNodes) {
+    public boolean leavesEnoughOwners(View view, boolean withNewNodes) {
         long newNodes = membership.get().stream()
                 .filter(node -> withNewNodes && node.ownsData() && !NextView.isDead(node))
                 .filter(node -> !view.has(node.id()) && !view.departed().contains(node.id()))
@@ -182,8 +181,12 @@ public record ViewAdmin(
                         || view.members().stream()
                                 .noneMatch(member -> member.label().equals(node.label())))
                 .count();
-        View rest = withoutDeadInTheWay(view, ownersAtStop);
-        return policy.allowsDrainForStop(rpc.self(), rest, deadAmong(rest.ids()), (int) newNodes, ownersAtStop);
+        View rest = withoutDeadInTheWay(view);
+        return policy.allowsDrainForStop(rpc.self(), rest, deadAmong(rest.ids()), (int) newNodes, insists());
+    }
+
+    private boolean insists() {
+        return views.candidacy().autopilot().insistsOnDrain();
     }
 
     /** Whether every partition and the voters have a living majority. */
@@ -197,7 +200,7 @@ public record ViewAdmin(
     }
 
     /**
-     * Drains all other members in one view, however few remain. With an autopilot, that view also evicts the dead owners. Completes when
+     * Drains all other members in one view, however few remain. If members are evicted early, that view also evicts the dead owners. Completes when
      * the view is agreed.
      */
     public CompletableFuture<View> drainAllBut(List<NodeId> nodes) {
@@ -225,7 +228,7 @@ public record ViewAdmin(
     }
 
     private Set<NodeId> evictableForShrink(View current) {
-        return policy.autopilot().isOn() && hasLivingMajorities(Ownership.settled(current))
+        return policy.autopilot().evictsEarly() && hasLivingMajorities(Ownership.settled(current))
                 ? Sets.filter(deadAmong(current.owners()), id -> !proposer.hasOnlyReplicas(id))
                 : Set.of();
     }

@@ -6,7 +6,6 @@ import io.keplerfs.cluster.view.policy.DiskRules;
 import io.keplerfs.values.NodeId;
 import java.time.Duration;
 import java.util.List;
-import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.Set;
 import java.util.stream.Collectors;
@@ -21,34 +20,36 @@ import java.util.stream.Stream;
  */
 public record ViewPolicy(
         Duration evictAfter, boolean replaceSameLabel, OptionalInt minimumOwners, Autopilot autopilot) {
-    public ViewPolicy(Duration evictAfter, boolean replaceSameLabel, OptionalInt minimumOwners) {
-        this(evictAfter, replaceSameLabel, minimumOwners, Autopilot.OFF);
-    }
-
-    /** Empty unless the kind of disks is set. */
-    Optional<DiskRules> diskRules(View view) {
-        return autopilot
-                .disks()
-                .map(disks -> DiskRules.of(disks, view.replication(), autopilot.floor(), minimumOwners, evictAfter));
+    private DiskRules diskRules(View view) {
+        return DiskRules.of(
+                autopilot.disks(), view.replication(), autopilot.expectedNodes(), minimumOwners, evictAfter);
     }
 
     /** Whether the disk of a node that stops is gone. */
     public boolean isStopFinal(View view) {
-        return diskRules(view).filter(DiskRules::stopIsFinal).isPresent();
+        return diskRules(view).stopIsFinal();
     }
 
-    /** How long a dead owner stays in the view of an autopilot. */
-    Duration waitForOwner(View view, boolean hasReplacement, boolean hasLostZone) {
-        // Without the kind of disks, a replacement in another zone waits for the return of the old one.
-        return diskRules(view)
-                .map(rules -> hasReplacement ? rules.evictForReplacementAfter() : rules.evictAfter())
-                .orElse(hasLostZone ? evictAfter : Autopilot.early(evictAfter));
+    /**
+     * How long a dead owner stays in the view, if members are evicted early. One that has stopped although the others could spare it
+     * wanted to give up its place, and found no room for its data. So its replacement does not wait for its return.
+     */
+    Duration waitForOwner(View view, boolean hasReplacement, boolean hasStopped) {
+        if (!hasReplacement) {
+            return diskRules(view).evictAfter();
+        }
+        return hasStopped && canSpareOwner(view, List.of())
+                ? Duration.ZERO
+                : diskRules(view).evictForReplacementAfter();
     }
 
     /** Two owners that wait for a third may become one again. A refusal would leave the other without a majority. */
     boolean allowsDrain(NodeId member, View view) {
-        return allowsWithout(member, view)
-                || (minimumOwners.isEmpty() && view.owners().size() == 2 && view.replication() > 2);
+        return allowsWithout(member, view) || mayBecomeOne(view);
+    }
+
+    private boolean mayBecomeOne(View view) {
+        return minimumOwners.isEmpty() && view.owners().size() == 2 && view.replication() > 2;
     }
 
     /** Whether enough owners remain without this member. */
@@ -61,11 +62,10 @@ public record ViewPolicy(
      * Whether an owner that stops leaves the owners that the autopilot needs, if so many new nodes join. Dead owners count while the others
      * are a majority everywhere, because a second owner that stops without a drain would end that majority.
      */
-    boolean allowsDrainForStop(NodeId member, View view, Set<NodeId> dead, int joining, int ownersAtStop) {
-        int floor = diskRules(view)
-                .map(DiskRules::fewestOwners)
-                .orElseGet(
-                        () -> floorForStop(Math.min(ownersAtStop, view.owners().size())));
+    boolean allowsDrainForStop(NodeId member, View view, Set<NodeId> dead, int joining, boolean insists) {
+        int floor = insists && !isStopFinal(view)
+                ? fewestOwnersOfOrder(view)
+                : diskRules(view).fewestOwners();
         List<NodeId> others =
                 view.owners().stream().filter(owner -> !owner.equals(member)).toList();
         long living = others.stream().filter(owner -> !dead.contains(owner)).count();
@@ -78,18 +78,14 @@ public record ViewPolicy(
         return others.size() >= floor && hasMajorities(Ownership.settled(view.successor(drained)), dead);
     }
 
-    /**
-     * One of two owners is no majority, so it could neither serve calls nor admit a replacement. Nodes that join so few owners during the
-     * stop do not bring the floor back, because they have no replicas yet.
-     */
-    private int floorForStop(int fewestOwners) {
-        return autopilot.floor() == 2 || fewestOwners <= 2 ? minimumOwners.orElse(1) : autopilot.floor();
+    /** The owners that {@link #allowsDrain} leaves. */
+    private int fewestOwnersOfOrder(View view) {
+        return mayBecomeOne(view) ? 1 : Math.min(view.replication(), minimumOwners.orElse(view.replication()));
     }
 
     /** Whether the floor of the autopilot holds without one dead owner. Further dead ones count, so that each new node takes one place. */
     boolean canSpareOwner(View view, List<ViewMember> joining) {
-        return view.owners().size() - 1 + joining.size()
-                >= diskRules(view).map(DiskRules::fewestOwners).orElse(autopilot.floor());
+        return view.owners().size() - 1 + joining.size() >= diskRules(view).fewestOwners();
     }
 
     /** Whether every partition and the voters have a living majority, so that the next view can settle. */

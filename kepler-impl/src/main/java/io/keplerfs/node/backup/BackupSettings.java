@@ -5,6 +5,7 @@ import io.keplerfs.SeedProvider;
 import io.keplerfs.follow.MirrorAdmin;
 import io.keplerfs.follow.backup.BackupPlan;
 import io.keplerfs.spi.Keyring;
+import io.keplerfs.values.Disks;
 import io.keplerfs.values.Target;
 import java.util.List;
 import java.util.Map;
@@ -12,24 +13,13 @@ import java.util.Optional;
 import java.util.TreeSet;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /** Reads the {@link NodeTargets} from the options of a node, and refuses a backup that cannot work. */
 public record BackupSettings(KeplerOptions options, Map<String, Target> targets, Optional<SeedProvider> discovery) {
-    private static final Logger log = LoggerFactory.getLogger(BackupSettings.class);
-
-    /** What a node says if {@link #isIgnored}. */
-    private static final String IGNORED =
-            "this node is on loopback and does not use discovery, so it makes no backup and restores none";
-
     /** @throws IllegalArgumentException if the settings contradict each other */
     public NodeTargets read(MirrorAdmin.Trials trials, Supplier<Keyring> secrets) {
-        if (isIgnored()) {
-            log.warn("{}", IGNORED);
-            return new NodeTargets(targets, trials, Optional.empty(), List.of(IGNORED));
-        }
-        return new NodeTargets(targets, trials, plan(secrets), List.of());
+        requireDiscoveryInUse();
+        return new NodeTargets(targets, trials, plan(secrets));
     }
 
     /** Whether the options name a target to back up to or to restore from. */
@@ -41,10 +31,21 @@ public record BackupSettings(KeplerOptions options, Map<String, Target> targets,
         return options.backup().filter(name -> !name.equals(KeplerOptions.NO_BACKUP));
     }
 
-    /** Whether the node keeps away from its discovery, as on a developer's machine. It then keeps away from the backup too. */
-    private boolean isIgnored() {
-        return nameATarget()
-                && discovery.filter(provider -> provider.ignores(options)).isPresent();
+    /** A node that keeps away from its discovery cannot know whether its cluster runs elsewhere, or who takes its files. */
+    private void requireDiscoveryInUse() {
+        if (discovery.filter(provider -> provider.ignores(options)).isEmpty()) {
+            return;
+        }
+        Optional<String> need = backupOf(options)
+                .map(name -> "BACKUP (backup) is '" + name + "'")
+                .or(() -> options.restoreFrom().map(name -> "RESTORE_FROM (restoreFrom) is '" + name + "'"))
+                .or(() -> options.disks().filter(Disks.TEMPORARY::equals).map(kind -> "DISKS (disks) is temporary"));
+        if (need.isPresent()) {
+            throw new IllegalArgumentException(need.get()
+                    + ", but this node is on loopback, so it does not use discovery. Set BIND_HOST (bindHost) to 0.0.0.0, and advertise no"
+                    + " loopback address. For a cluster on one machine, set kepler.discovery-loopback=true, or use JdbcSeeds.withLoopback."
+                    + " On a developer's machine, leave the backup and the temporary disks out");
+        }
     }
 
     /**

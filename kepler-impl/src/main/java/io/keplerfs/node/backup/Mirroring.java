@@ -70,10 +70,8 @@ public final class Mirroring {
      * @param withCauses false for the gateway, where any access key may ask
      */
     public CompletableFuture<NodeHealth> addTo(NodeHealth own, boolean withCauses) {
-        boolean hasNothingToSay =
-                targets.byName().isEmpty() && targets.notices().isEmpty();
         if (!own.live()
-                || hasNothingToSay
+                || targets.byName().isEmpty()
                 || backup.filter(NodeBackup::keepsCallsOut).isPresent()) {
             return CompletableFuture.completedFuture(own);
         }
@@ -84,7 +82,6 @@ public final class Mirroring {
                 own,
                 Stream.of(
                                 mirrors.describe(withCauses),
-                                targets.notices(),
                                 backup.map(known -> known.problems(withCauses)).orElse(List.of()))
                         .flatMap(List::stream)
                         .toList()));

@@ -5,7 +5,6 @@ import io.keplerfs.files.EmbeddedCluster;
 import io.keplerfs.follow.MirrorAdmin;
 import io.keplerfs.follow.backup.BackupPlan;
 import io.keplerfs.values.Target;
-import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
@@ -14,12 +13,9 @@ import java.util.Optional;
  *
  * @param trials tries the target of a new mirror
  * @param backup empty if the node neither backs up nor restores
- * @param notices what health says of a backup that the settings name and the node does not use
  */
-public record NodeTargets(
-        Map<String, Target> byName, MirrorAdmin.Trials trials, Optional<BackupPlan> backup, List<String> notices) {
-    public static final NodeTargets NONE =
-            new NodeTargets(Map.of(), MirrorAdmin.Trials.NONE, Optional.empty(), List.of());
+public record NodeTargets(Map<String, Target> byName, MirrorAdmin.Trials trials, Optional<BackupPlan> backup) {
+    public static final NodeTargets NONE = new NodeTargets(Map.of(), MirrorAdmin.Trials.NONE, Optional.empty());
 
     /** Changes the mirrors and webhooks of these files, and checks a new one against the targets. */
     public MirrorAdmin adminOf(EmbeddedCluster files, Loop loop) {

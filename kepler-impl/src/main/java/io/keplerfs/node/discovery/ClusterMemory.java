@@ -29,7 +29,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Compares the cluster of this node with those that its registry of seeds remembers. With autopilot, a remembered cluster keeps an empty
+ * Compares the cluster of this node with those that its registry of seeds remembers. A remembered cluster keeps an empty
  * node from founding another one. Thread-safe. See docs/java/discovery.md#the-database-remembers-the-cluster.
  */
 final class ClusterMemory implements SeedHistory.Node, ClusterFounding.Registry, NodeBackup.Predecessors {
@@ -51,7 +51,6 @@ final class ClusterMemory implements SeedHistory.Node, ClusterFounding.Registry,
     private final Store store;
     private final Views views;
     private final SeedHistory history;
-    private final boolean autopilot;
     private final boolean choosesFounder;
     private final Optional<Succession> succession;
     private volatile boolean hasFiles;
@@ -76,7 +75,6 @@ final class ClusterMemory implements SeedHistory.Node, ClusterFounding.Registry,
             Store store,
             Views views,
             SeedHistory history,
-            boolean autopilot,
             boolean choosesFounder,
             Optional<Succession> succession) {
         this.succession = succession;
@@ -85,7 +83,6 @@ final class ClusterMemory implements SeedHistory.Node, ClusterFounding.Registry,
         this.store = store;
         this.views = views;
         this.history = history;
-        this.autopilot = autopilot;
     }
 
     /** Call it on the loop, once. */
@@ -185,10 +182,8 @@ final class ClusterMemory implements SeedHistory.Node, ClusterFounding.Registry,
             return others().flatMap(any -> reasonToWait())
                     .map(why -> "this node founds no cluster and restores no backup, because " + why);
         }
-        return autopilot
-                ? others().map(others ->
-                        "this node has an empty data directory, and founds no cluster, because " + others)
-                : Optional.empty();
+        return others().map(
+                        others -> "this node has an empty data directory, and founds no cluster, because " + others);
     }
 
     /** Names the remembered clusters other than that of this node. Empty if there is none, or if this node has no cluster. */

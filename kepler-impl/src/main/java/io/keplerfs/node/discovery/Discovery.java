@@ -19,7 +19,6 @@ import io.keplerfs.text.HostText;
 import io.keplerfs.values.Disks;
 import io.keplerfs.values.MemberState;
 import io.keplerfs.values.NodeId;
-import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -31,17 +30,12 @@ public final class Discovery {
      * A seed provider in which nodes register.
      *
      * @param problem says why the node gets no seeds, or returns an empty text
-     * @param autopilot whether a remembered cluster keeps an empty node from founding another one
+     * @param canChooseFounder whether it lets one node claim the bootstrap
      */
-    public record Registry(SeedHistory history, Supplier<String> problem, boolean autopilot) {}
+    public record Registry(SeedHistory history, Supplier<String> problem, boolean canChooseFounder) {}
 
-    /**
-     * @param expectedNodes number of nodes that found a cluster together, 0 for a majority of the seeds
-     * @param foundAfter time after which a seed no longer waits for the others
-     * @param disks empty if the kind of disks is not set
-     */
-    public record Settings(
-            int expectedNodes, Duration foundAfter, Optional<Disks> disks, Optional<Registry> registry) {}
+    /** @param expectedNodes number of nodes that found a cluster together, 0 for the default */
+    public record Settings(int expectedNodes, Disks disks, Optional<Registry> registry) {}
 
     private final Loop loop;
     private final Rpc rpc;
@@ -73,14 +67,13 @@ public final class Discovery {
     }
 
     private ClusterMemory remember(Registry registry, Optional<NodeBackup> backup) {
-        boolean hasTemporaryDisks = settings.disks().equals(Optional.of(Disks.TEMPORARY));
+        boolean hasTemporaryDisks = settings.disks() == Disks.TEMPORARY;
         ClusterMemory own = new ClusterMemory(
                 loop,
                 store,
                 views,
                 registry.history(),
-                registry.autopilot(),
-                settings.disks().isPresent() && settings.expectedNodes() == 0,
+                registry.canChooseFounder() && settings.expectedNodes() == 0,
                 backup.map(known -> new ClusterMemory.Succession(known, hasTemporaryDisks, this::isOurs)));
         registry.history().follow(own);
         return own;
@@ -112,7 +105,6 @@ public final class Discovery {
                 seeds,
                 membership::seeds,
                 memory.filter(ClusterMemory::choosesFounder).isPresent() ? 1 : settings.expectedNodes(),
-                settings.foundAfter(),
                 local.keys().weakness(),
                 memory.map(ClusterFounding.Registry.class::cast));
         ClusterEntry founder = views.ownsData()

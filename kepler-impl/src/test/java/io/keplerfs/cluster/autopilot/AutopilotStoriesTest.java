@@ -18,11 +18,15 @@ import io.keplerfs.node.NodeParts;
 import io.keplerfs.sim.whole.WholeNode;
 import io.keplerfs.sim.whole.World;
 import io.keplerfs.values.ChunkId;
+import io.keplerfs.values.Disks;
+import io.keplerfs.values.OnShutdown;
 import io.keplerfs.values.RepairJob;
 import java.io.ByteArrayInputStream;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
+import java.util.OptionalInt;
 import java.util.Random;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
@@ -30,14 +34,19 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.EnumSource;
 
 /** Scripts the rules of the autopilot one by one, on whole nodes in virtual time. */
 @Tag("long")
 @Tag("gate")
 @Tag("busy")
 class AutopilotStoriesTest {
+    private static final Autopilot LASTING = new Autopilot(Disks.LASTING, Optional.empty(), 0);
+    private static final Autopilot TEMPORARY = new Autopilot(Disks.TEMPORARY, Optional.empty(), 0);
+
     private final World world = new World(1);
-    private Autopilot rules = Autopilot.keeping(3);
+    private Autopilot rules = LASTING;
+    private OptionalInt fewestOwners = OptionalInt.empty();
     private int files = 20;
     /** The zones of the instances, in the order of their first starts. */
     private List<String> zones = List.of("");
@@ -48,6 +57,7 @@ class AutopilotStoriesTest {
         Instance() {
             super(world, world.nodes.size(), world.nodes.isEmpty());
             autopilot = rules;
+            minimumOwners = fewestOwners;
             zone = zones.get(world.nodes.size() % zones.size());
             world.nodes.add(this);
             start();
@@ -76,13 +86,14 @@ class AutopilotStoriesTest {
         }
 
         CompletableFuture<Void> stop() {
-            return parts.handOver(Departure.DEFAULT_TIMEOUT).thenRun(this::crash);
+            return parts.handOver(Optional.empty()).thenRun(this::crash);
         }
     }
 
     @ParameterizedTest
     @CsvSource({"1, 1", "1, 2", "2, 1", "2, 2", "2, 3"})
     void fewOwnersThatStopTogetherWaitForSuccessorsThatHaveNotJoinedYet(int owners, int successors) {
+        rules = TEMPORARY;
         List<Instance> blue = cluster(owners);
         List<Instance> green = start(successors);
         world.pass(ofSeconds(3));
@@ -92,6 +103,34 @@ class AutopilotStoriesTest {
 
         assertThat(stops).allMatch(stop -> stop.isDone());
         assertFiles(green.get(0));
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void anOrderedDrainWaitsForASuccessorThatStartsLater(Disks disks) {
+        rules = new Autopilot(disks, Optional.of(OnShutdown.DRAIN), 0);
+        Instance old = cluster(1).get(0);
+        var stop = old.stop();
+        world.pass(ofSeconds(40));
+        assertThat(stop).isNotDone();
+
+        Instance next = new Instance();
+        await(stop);
+
+        assertFiles(next);
+    }
+
+    @Test
+    void anOrderedDrainGivesUpAfterAMinuteWithoutASuccessor() {
+        rules = LASTING.with(OnShutdown.DRAIN);
+        List<Instance> all = cluster(3);
+
+        var stop = all.get(2).stop();
+        world.pass(ofSeconds(55));
+        assertThat(stop).isNotDone();
+        await(stop);
+
+        assertThat(all.get(0).view().owners()).hasSize(3);
     }
 
     @Test
@@ -128,7 +167,7 @@ class AutopilotStoriesTest {
         world.loop.runUntil(
                 () -> late.isServing() && late.parts.views().candidacy().hasPromised(), ofSeconds(20));
 
-        await(late.parts.handOver(Departure.DEFAULT_TIMEOUT));
+        await(late.parts.handOver(Optional.empty()));
         world.pass(ofSeconds(20));
 
         assertThat(owner.view()).isEqualTo(before);
@@ -243,6 +282,7 @@ class AutopilotStoriesTest {
 
     @Test
     void aSurvivorOfAnEvictionThatIsKilledDuringItsDrainIsEvictedToo() {
+        world.evictAfter = ofSeconds(60);
         List<Instance> all = cluster(5);
         Instance killed = all.get(3);
         world.wipe(all.get(4));
@@ -280,7 +320,8 @@ class AutopilotStoriesTest {
     }
 
     @Test
-    void oneOfTwoOwnersHandsOverEvenIfThreeAreExpected() {
+    void anOrderedDrainLetsTwoOwnersBecomeOne() {
+        rules = LASTING.with(OnShutdown.DRAIN);
         List<Instance> all = cluster(2);
 
         await(all.get(0).stop());
@@ -305,7 +346,7 @@ class AutopilotStoriesTest {
     void aNodeThatIsAboutToJoinAgainDoesNotCallItselfDrained() {
         List<Instance> all = cluster(4);
         Instance restarted = all.get(3);
-        await(restarted.parts.handOver(Departure.DEFAULT_TIMEOUT));
+        await(restarted.parts.handOver(Optional.empty()));
         assertThat(restarted.status().departed()).containsExactly(restarted.id());
         all.forEach(Instance::crash);
 
@@ -319,7 +360,7 @@ class AutopilotStoriesTest {
     void aNodeThatHasHandedOverServesItsLastRequestsWhileOthersLeave() {
         List<Instance> all = cluster(6);
         Instance slow = all.get(0);
-        await(slow.parts.handOver(Departure.DEFAULT_TIMEOUT));
+        await(slow.parts.handOver(Optional.empty()));
         all.subList(1, 3).stream().map(Instance::stop).toList().forEach(this::await);
 
         assertFiles(slow);
@@ -330,8 +371,8 @@ class AutopilotStoriesTest {
     }
 
     @Test
-    void withLastingDisksAStoppedOwnerKeepsItsPlace() {
-        rules = new Autopilot(3, false, false);
+    void anOwnerThatOnlyLeavesKeepsItsPlace() {
+        rules = Autopilot.LEAVING;
         List<Instance> all = cluster(4);
 
         await(all.get(3).stop());
@@ -342,7 +383,7 @@ class AutopilotStoriesTest {
 
     @Test
     void aSingleInstanceHandsOverToItsSuccessor() {
-        rules = Autopilot.keeping(1);
+        rules = TEMPORARY;
         Instance old = cluster(1).get(0);
         Instance next = new Instance();
         next.awaitReady(ofSeconds(30));
@@ -410,7 +451,7 @@ class AutopilotStoriesTest {
 
     @Test
     void oneOfTwoOwnersHandsOverSoThatTheOtherKeepsAMajority() {
-        rules = Autopilot.keeping(2);
+        rules = TEMPORARY;
         List<Instance> all = cluster(2);
 
         await(all.get(0).stop());
@@ -423,7 +464,7 @@ class AutopilotStoriesTest {
 
     @Test
     void twoOwnersStopTogetherAndReturn() {
-        rules = Autopilot.keeping(2);
+        fewestOwners = OptionalInt.of(1);
         List<Instance> all = cluster(2);
 
         all.stream().map(Instance::stop).toList().forEach(this::await);
@@ -449,13 +490,12 @@ class AutopilotStoriesTest {
     }
 
     @Test
-    void aReplacementInAnotherZoneTakesThePlaceAfterTheUsualTime() {
-        world.evictAfter = ofMinutes(2);
+    void aReplacementInAnotherZoneTakesThePlaceAfterAMinute() {
         zones = List.of("a", "b", "c");
         List<Instance> all = cluster(3);
         await(all.get(2).stop());
         Instance next = new Instance();
-        world.pass(ofSeconds(100));
+        world.pass(ofSeconds(50));
         assertThat(all.get(0).view().has(all.get(2).id())).isTrue();
 
         next.awaitReady(ofMinutes(1));
@@ -494,6 +534,7 @@ class AutopilotStoriesTest {
 
     @Test
     void aNodeReturnsSlowlyAfterItsDrainWasCutOff() {
+        world.evictAfter = ofSeconds(60);
         List<Instance> all = cluster(4);
         Instance slow = all.get(3);
         var unused = slow.stop();
@@ -511,7 +552,7 @@ class AutopilotStoriesTest {
     /** By default, a Deployment of four has one pod more and one ready pod less during an update. */
     @Test
     void fourExpectedNodesAreReplacedTwoAtATime() {
-        rules = Autopilot.keeping(4);
+        fewestOwners = OptionalInt.of(4);
         List<Instance> old = cluster(4);
 
         await(old.get(0).stop());
@@ -526,7 +567,7 @@ class AutopilotStoriesTest {
 
     @Test
     void anOwnerDoesNotDrainIntoAViewWithoutAMajority() {
-        rules = Autopilot.keeping(1);
+        fewestOwners = OptionalInt.of(1);
         List<Instance> all = cluster(3);
         world.wipe(all.get(2));
         world.pass(ofSeconds(15));

@@ -58,12 +58,12 @@ class ClusterMemoryTest {
         String secret = "production";
         List<Membership.Seed> known = List.of();
 
-        Node(SimSeedDatabase table, boolean autopilot) {
+        Node(SimSeedDatabase table) {
             seeds = new SimSeeds(table.provider("shop", OPTIONS, address));
-            memory = new ClusterMemory(process, store, views, seeds.history(), autopilot, false, Optional.empty());
+            memory = new ClusterMemory(process, store, views, seeds.history(), false, Optional.empty());
             seeds.history().follow(memory);
             var rules = new ClusterFounding.Rules(
-                    List.of("the seed provider"), () -> known, 1, Duration.ZERO, Optional.empty(), Optional.of(memory));
+                    List.of("the seed provider"), () -> known, 1, Optional.empty(), Optional.of(memory));
             founding = new ClusterFounding(process, store, views, ViewMember.of(info), 3, rules, () -> {}, nodes -> {});
             running.put(address, this);
             process.execute(founding::start);
@@ -116,45 +116,45 @@ class ClusterMemoryTest {
         loop.runUntil(() -> false, Duration.ofSeconds(seconds));
     }
 
-    private Node start(boolean autopilot) {
-        Node node = new Node(database, autopilot);
+    private Node start() {
+        Node node = new Node(database);
         pass(4);
         return node;
     }
 
     @Test
     void aNodeJoinsAMemberWhoseRowIsOutdated() {
-        Node old = start(false);
+        Node old = start();
         database.changePassword();
         pass(180);
 
-        assertThat(start(false).cluster()).isEqualTo(old.cluster());
+        assertThat(start().cluster()).isEqualTo(old.cluster());
     }
 
     @Test
     void aNodeJoinsWhileTheDatabaseIsReadOnly() {
-        Node old = start(true);
+        Node old = start();
         database.setReadOnly(true);
 
-        assertThat(start(true).cluster()).isEqualTo(old.cluster());
+        assertThat(start().cluster()).isEqualTo(old.cluster());
     }
 
     @Test
     void neitherAnOutdatedRowNorAClusterWithoutFilesDelaysAFounding() {
-        start(true).stores("$buckets").stores("kepler-system").kill();
-        Node next = start(true);
+        start().stores("$buckets").stores("kepler-system").kill();
+        Node next = start();
         assertThat(next.founding.progress()).contains("may have the data");
         next.stop();
         pass(121);
 
-        assertThat(start(true).views.clusterId()).isPresent();
+        assertThat(start().views.clusterId()).isPresent();
     }
 
     @Test
-    void withAutopilotAnEmptyNodeWaitsUntilTheClusterIsForgotten() {
-        Node old = start(true).stores("files");
+    void anEmptyNodeWaitsUntilTheClusterIsForgotten() {
+        Node old = start().stores("files");
         old.kill();
-        Node empty = start(true);
+        Node empty = start();
         pass(300);
         assertThat(empty.founding.card().founder()).isEmpty();
         assertThat(empty.founding.progress())
@@ -167,12 +167,12 @@ class ClusterMemoryTest {
     }
 
     @Test
-    void withoutAutopilotTheNewClusterNamesTheFormerOneUntilItIsForgotten() {
-        Node old = start(false).stores("files");
-        old.stop();
-        Node next = start(false).stores("files");
+    void aClusterNamesAnotherOneUntilItIsForgotten() throws IOException {
+        Node next = start().stores("files");
+        UUID other = new UUID(1, 1);
+        remember(other);
         pass(60);
-        assertThat(next.memory.warning()).contains("remembers the cluster " + old.cluster() + ",");
+        assertThat(next.memory.warning()).contains("remembers the cluster " + other + ",");
 
         database.forgetClusters("shop");
         pass(31);
@@ -182,18 +182,24 @@ class ClusterMemoryTest {
     }
 
     @Test
-    void theWarningCountsManyFormerClusters() {
+    void theWarningCountsManyFormerClusters() throws IOException {
+        Node node = start();
         for (int i = 0; i < 5; i++) {
-            start(false).stores("files").stop();
+            remember(new UUID(1, i));
         }
+        pass(60);
 
-        assertThat(start(false).memory.warning()).contains(" and 2 more,");
+        assertThat(node.memory.warning()).contains(" and 2 more,");
+    }
+
+    private void remember(UUID cluster) throws IOException {
+        database.provider("shop", OPTIONS, "elsewhere:1").rememberCluster(cluster);
     }
 
     @Test
     void aNodeWithAChangedSecretLearnsTheWayBackFirst() {
-        start(true).stores("files");
-        Node next = new Node(database, true);
+        start().stores("files");
+        Node next = new Node(database);
         next.secret = "changed";
         pass(4);
 
@@ -203,7 +209,7 @@ class ClusterMemoryTest {
 
     @Test
     void theRowIsWrittenAfterAnOutageAndAtAStop() {
-        Node node = start(true);
+        Node node = start();
         database.setDown(true);
         node.stores("files");
         database.setDown(false);
@@ -218,16 +224,14 @@ class ClusterMemoryTest {
 
     @Test
     void aCloneOfTheDatabaseGetsNoAdviceToShareTheSecret() {
-        start(true).stores("files");
-        for (boolean autopilot : List.of(true, false)) {
-            Node staging = new Node(database.copy(), autopilot);
-            staging.secret = "staging";
-            pass(4);
+        start().stores("files");
+        Node staging = new Node(database.copy());
+        staging.secret = "staging";
+        pass(4);
 
-            assertThat(staging.founding.progress())
-                    .contains("refused by", "never share")
-                    .doesNotContain("the same");
-        }
+        assertThat(staging.founding.progress())
+                .contains("refused by", "never share")
+                .doesNotContain("the same");
     }
 
     @Test

@@ -12,6 +12,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.LongSupplier;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** Proves what holds on a platform with any configuration: evictions need room, readiness says why it waits, and advice can be followed. */
 @Tag("long")
@@ -61,6 +63,7 @@ class FullDisksAndRescueTest {
     private static PlatformPlan fourInstances() {
         PlatformPlan plan = new PlatformPlan(1);
         plan.instances = 4;
+        plan.statesDisks = true;
         return plan;
     }
 
@@ -135,6 +138,17 @@ class FullDisksAndRescueTest {
     @Test
     void aDeployReplacesAFullDisk() {
         PlatformRun.check(largerDisk());
+    }
+
+    @ParameterizedTest
+    @CsvSource({"true, 3, 2", "true, 3, 4", "false, 3, 2", "false, 3, 4", "true, 5, 2", "false, 5, 2"})
+    void aDeployReplacesAllFullDisks(boolean isLasting, int instances, int variant) {
+        PlatformPlan plan = new PlatformPlan(1, Step.of(Scene.LARGER_DISK, variant));
+        plan.statesDisks = true;
+        plan.keepsDisks = isLasting;
+        plan.instances = instances;
+
+        assertThat(PlatformRun.check(plan).world.counts).doesNotContainKey("beyond the limit");
     }
 
     @Test

@@ -6,7 +6,6 @@ import io.keplerfs.KeplerOptions;
 import io.keplerfs.NodeHealth;
 import io.keplerfs.backend.swim.SimSeeds;
 import io.keplerfs.backend.swim.VirtualGossip;
-import io.keplerfs.cluster.autopilot.Departure;
 import io.keplerfs.cluster.repair.context.RetentionTimes;
 import io.keplerfs.cluster.replication.Bandwidth;
 import io.keplerfs.cluster.view.ViewPolicy;
@@ -85,12 +84,16 @@ final class Instance extends WholeNode {
         backupSettings = database == run.platform.database ? run.platform.backup : run.platform.backupOfStaging;
         KeplerOptions.Builder settings =
                 KeplerOptions.builder().label(name()).ownsData(ownsData).seedProvider(List::of);
-        options = run.plan
-                .disks()
-                .map(disks -> settings.disks(disks)
-                        .backup(run.plan.hasBackup ? Offsite.TARGET.name() : KeplerOptions.NO_BACKUP))
-                .orElseGet(() -> settings.expectedNodes(run.plan.expectedNodes).autopilot(run.plan.autopilot))
-                .build();
+        if (run.plan.statesDisks) {
+            settings.disks(run.plan.disks())
+                    .backup(run.plan.hasBackup ? Offsite.TARGET.name() : KeplerOptions.NO_BACKUP);
+        } else {
+            settings.expectedNodes(run.plan.expectedNodes);
+        }
+        if (run.plan.onlyLeaves) {
+            settings.onShutdown(OnShutdown.LEAVE);
+        }
+        options = (run.plan.autopilot ? settings : settings.autopilot(false)).build();
         JdbcSeeds provider = VirtualSeeds.of(database.newPool(), "shop", world.loop::nowNanos);
         provider.nodeStarts(options, gossipAddress());
         seeds = new SimSeeds(provider);
@@ -130,7 +133,7 @@ final class Instance extends WholeNode {
 
     @Override
     protected Optional<Discovery.Registry> registry() {
-        return Optional.of(new Discovery.Registry(seeds.history(), seeds::problem, options.autopilot()));
+        return Optional.of(new Discovery.Registry(seeds.history(), seeds::problem, true));
     }
 
     /** The files are so small that only the lowest bandwidth lets a move take any time. */
@@ -140,17 +143,8 @@ final class Instance extends WholeNode {
                 options.evictAfter(),
                 options.replaceSameLabel(),
                 options.minimumOwners(),
-                Autopilot.of(options, Optional.of(OnShutdown.LEAVE).filter(leave -> run.plan.onlyLeaves)));
-        return new NodeParts.Policy(
-                views,
-                Bandwidth.LEAST,
-                retention,
-                options.expectedNodes(),
-                options.foundAfter(),
-                true,
-                ownsData,
-                false,
-                options.disks());
+                Autopilot.of(options, options.onShutdown()));
+        return new NodeParts.Policy(views, Bandwidth.LEAST, retention, true, ownsData, false);
     }
 
     @Override
@@ -188,7 +182,7 @@ final class Instance extends WholeNode {
         if (works && run.plan.isSpring) {
             life().schedule(world.upTo(4_000), this::finishStart);
         }
-        if (run.plan.isSpring && (works || (run.plan.autopilot && world.oneIn(2)))) {
+        if (run.plan.isSpring && (works || world.oneIn(2))) {
             // A broken start then fails in a runner.
             node().parts().views().candidacy().hostRunsTasks();
         }
@@ -223,7 +217,7 @@ final class Instance extends WholeNode {
                         });
     }
 
-    /** An instance is ready if its node is, and its rollout gate is open. */
+    /** Asks as the health indicator of Spring does. */
     private void probe() {
         if (!isProbed) {
             life().schedule(PROBE_UNREADY, this::probe);
@@ -233,9 +227,7 @@ final class Instance extends WholeNode {
         CompletableFuture<Optional<String>> answer = node().health(false).thenCompose(health -> {
             isNodeReady = health.ready() && hasBucket;
             if (!health.ready()) {
-                return node().parts()
-                        .staysReady(health)
-                        .thenApply(stays -> Optional.of(health.reason()).filter(why -> !(stays && works)));
+                return node().parts().rolloutObstacle().thenApply(why -> works ? why : Optional.of(health.reason()));
             }
             return works && hasBucket && startedNanos.isPresent()
                     ? node().parts().rolloutObstacle()
@@ -294,7 +286,7 @@ final class Instance extends WholeNode {
             // Spring closes the node when the web server has stopped.
             life().schedule(world.upTo(run.plan.isSpring ? 2_000 : 1), node().parts()::applicationHasEnded);
         }
-        return node().parts().handOver(Departure.DEFAULT_TIMEOUT);
+        return node().parts().handOver(Optional.empty());
     }
 
     private void leaveIfJoining() {

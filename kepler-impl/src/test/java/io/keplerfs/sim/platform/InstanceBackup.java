@@ -74,7 +74,7 @@ final class InstanceBackup {
                 "shop",
                 () -> new Keyring(settings.secrets));
         return new NodeTargets(
-                Map.of(Offsite.TARGET.name(), Offsite.TARGET), MirrorAdmin.Trials.NONE, Optional.of(plan), List.of());
+                Map.of(Offsite.TARGET.name(), Offsite.TARGET), MirrorAdmin.Trials.NONE, Optional.of(plan));
     }
 
     private void failed(Throwable bug) {

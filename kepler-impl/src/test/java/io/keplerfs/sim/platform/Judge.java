@@ -9,6 +9,7 @@ import io.keplerfs.UnavailableException;
 import io.keplerfs.cluster.view.Ownership;
 import io.keplerfs.cluster.view.View;
 import io.keplerfs.sim.whole.World;
+import io.keplerfs.values.Disks;
 import io.keplerfs.values.NodeId;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -29,7 +30,7 @@ import java.util.stream.Collectors;
 /** Checks each {@link Law}. Unlike the platform, it sees the views and the disks. */
 final class Judge {
 
-    /** With autopilot, a node joins this long after its application has started. */
+    /** A node joins this long after its application has started, unless it is plain Java and only leaves. */
     private static final Duration STABLE_AFTER = Duration.ofSeconds(10);
 
     /** One try of the old address and one of the members take a second each. */
@@ -105,7 +106,7 @@ final class Judge {
     /** Is told of each change of ownership that an instance learns. */
     void learned(Instance instance, Ownership ownership) {
         if (!platform.instances.contains(instance)) {
-            if (run.plan.autopilot && !run.plan.restoresByItself() && law != Law.OWN_BACKUP) {
+            if (!run.plan.restoresByItself() && law != Law.OWN_BACKUP) {
                 broken(Law.MEMORY, instance + " has a cluster, although its copy of the table remembers another one");
             }
             return;
@@ -149,9 +150,7 @@ final class Judge {
                 .findFirst()
                 .ifPresent(member ->
                         broken(Law.ONE_CLUSTER, founder + " founds a cluster, although " + member + " answers"));
-        if (run.plan.autopilot) {
-            broken(Law.MEMORY, founder + " founds a cluster, although the database has seen one with files");
-        }
+        broken(Law.MEMORY, founder + " founds a cluster, although the database has seen one with files");
     }
 
     private void admitted(NodeId member) {
@@ -168,7 +167,7 @@ final class Judge {
         } else if (lives.stream().allMatch(life -> life.hasBeenClosingFor(DECIDED_WITHIN))
                 && !killed.contains(member)) {
             broken(Law.FAILED_START, lives + " joins, although it is closing");
-        } else if (run.plan.autopilot && stable.get().compareTo(STABLE_AFTER) < 0) {
+        } else if ((run.plan.autopilot || run.plan.isSpring) && stable.get().compareTo(STABLE_AFTER) < 0) {
             broken(
                     Law.SHORT_LIFE,
                     lives + " joins, although it has run for only "
@@ -331,7 +330,7 @@ final class Judge {
     /** Lets time pass until the cluster is at rest, and returns false if it is beyond the limit instead. */
     boolean awaitRest() {
         // A lasting disk that does not return is awaited for ten minutes.
-        Duration limit = REST_WITHIN.plusMinutes(run.plan.statesDisks && run.plan.keepsDisks ? 10L * killed.size() : 0);
+        Duration limit = REST_WITHIN.plusMinutes(run.plan.disks() == Disks.LASTING ? 10L * killed.size() : 0);
         require(() -> isBeyondLimit() || isAtRest(), limit, "the cluster does not come to rest");
         if (isMajorityKilled() && (isBeyondLimit() || run.traffic.lacksChunks(platform.running()))) {
             return false;
@@ -374,7 +373,7 @@ final class Judge {
         Predicate<String> namesIt = text -> clusters.stream().anyMatch(id -> text.contains(id.toString()));
         for (Instance instance : empty) {
             NodeHealth health = instance.askForHealth();
-            if ((run.plan.autopilot || health.ready()) && !namesIt.test(health.reason())) {
+            if (!namesIt.test(health.reason())) {
                 broken(Law.MEMORY, instance + " does not name the former cluster: " + health.reason());
             } else if (health.ready()
                     && warnings.stream().filter(namesIt).noneMatch(line -> line.startsWith("ERROR"))) {

@@ -3,14 +3,14 @@ package io.keplerfs.sim.platform;
 /**
  * What a cluster promises to a platform. Messages count the laws from 1.
  *
- * <p>The laws leave out the known limitations L21 to L25. They excuse only an outage (docs/guarantees.md#two-owners-down), a killed
+ * <p>The laws leave out the known limitations L21 and L23 to L25. They excuse only an outage (docs/guarantees.md#two-owners-down), a killed
  * majority (docs/guarantees.md#two-disks-lost), the fast writes of a killed instance (docs/guarantees.md#fast-writes), and two clusters
  * that have yet to merge (docs/guarantees.md#suspending-events).
  */
 enum Law {
     /** A Spring application whose start fails never becomes an owner, and no node joins once it is closing. */
     FAILED_START,
-    /** With autopilot, a process that ends within seconds never becomes an owner. */
+    /** With autopilot or Spring, a process that ends within seconds never becomes an owner. */
     SHORT_LIFE,
     /** With autopilot, clean stops lose nothing and need no command, if the expected instances keep running. */
     CLEAN_STOP,
@@ -20,7 +20,7 @@ enum Law {
     RETURN,
     /** No cluster is founded while a member answers at any address in the table. */
     ONE_CLUSTER,
-    /** Empty instances found no cluster if the database remembers one. Without autopilot, they report the former one. */
+    /** Empty instances found no cluster if the database remembers one. */
     MEMORY,
     /** A restart with the same disk is quick at any address, and logs no warning. */
     QUIET_RESTART,
@@ -28,13 +28,13 @@ enum Law {
     HONEST_HEALTH,
     /** An automatic eviction never fills the other disks. */
     ROOM,
-    /** Readiness never blocks the deploy that cures a full disk. */
+    /** Readiness never blocks the deploy that cures full disks. */
     CURABLE_WAIT,
-    /** With {@code disks}, a rolling deploy can introduce the cluster, and a founder that dies blocks nobody for more than a minute. */
+    /** A rolling deploy can introduce the cluster, and a founder that dies blocks nobody for more than a minute. */
     INTRODUCTION,
     /** With temporary disks, a clean stop never ends the majority while some instance stays. */
     MAJORITY_STAYS,
-    /** With {@code disks}, an outage of files is no outage of the application, and blocks no instance that brings its disk back. */
+    /** An outage of files is no outage of the application, and blocks no instance that brings its disk back. */
     APPLICATION_STAYS,
     /** With {@code backup}, a target that is down delays no start of a cluster that has its files, and shows in health. */
     BACKUP,

@@ -3,6 +3,7 @@ package io.keplerfs.sim.platform;
 import com.google.common.collect.Lists;
 import io.keplerfs.sim.platform.PlatformPlan.Step;
 import io.keplerfs.sim.whole.World;
+import io.keplerfs.values.Disks;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -53,7 +54,13 @@ final class Pipeline {
             case FULL_STOP -> fullStop();
             case FORGOTTEN_VOLUME -> forgetVolumes();
             case PAUSE_ON_FULL_DISKS -> pauseOnFullDisks();
-            case LARGER_DISK -> replaceFullDisk();
+            case LARGER_DISK -> {
+                if (step.count() == 1) {
+                    replaceFullDisk();
+                } else {
+                    replaceAllFullDisks(step.count() > 3);
+                }
+            }
             case STOP_BESIDE_THE_DEAD -> stopBesideTheDead();
             case STOP_TOGETHER -> stopTogether();
             case SCALE_TO_ONE -> scaleToOne();
@@ -254,7 +261,7 @@ final class Pipeline {
         all.forEach(instance -> instance.volume().leaveRoomFor(Volume.RESERVED_CHUNKS + 12));
         platform.limitsDisks = true;
 
-        Duration pause = Duration.ofSeconds(run.plan.statesDisks && run.plan.keepsDisks ? 640 : 100);
+        Duration pause = Duration.ofSeconds(run.plan.disks() == Disks.LASTING ? 640 : 100);
         platform.freeze(all.get(0), pause);
         world.pass(pause.minusSeconds(1));
         // The lease and the state of a mirror are inline files on a real disk. Here they are chunks, and fill a volume.
@@ -282,6 +289,40 @@ final class Pipeline {
         run.traffic.fill(64);
         platform.start(null, true);
         if (awaitReady()) {
+            platform.stop(full);
+            awaitExits();
+            platform.discardDisk(full);
+        }
+        platform.limitsDisks = false;
+        run.traffic.resume();
+    }
+
+    /**
+     * All disks are full, and a rolling deploy brings larger ones.
+     *
+     * @param ofOtherData whether the reserve and the space that a node frees are taken too. No plan draws that, because such
+     *     disks can make a move fail. No drain begins then, so no instance may wait a minute for an eviction
+     */
+    private void replaceAllFullDisks(boolean ofOtherData) {
+        run.traffic.pause();
+        run.traffic.fill(200);
+        if (!judge.awaitRest()) {
+            return;
+        }
+        for (Instance full : old) {
+            full.volume().leaveRoomFor(Volume.RESERVED_CHUNKS - 1);
+            if (ofOtherData) {
+                full.volume().fillUp();
+            }
+        }
+        platform.limitsDisks = true;
+        for (Instance full : old) {
+            Instance larger = platform.start(null, true);
+            run.awaitDatabase();
+            judge.require(
+                    () -> larger.isReady() || isCalledOff(),
+                    ofOtherData ? Duration.ofSeconds(55) : READY_WITHIN,
+                    "the deploy stands");
             platform.stop(full);
             awaitExits();
             platform.discardDisk(full);

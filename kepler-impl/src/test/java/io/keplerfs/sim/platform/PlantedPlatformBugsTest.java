@@ -38,7 +38,7 @@ class PlantedPlatformBugsTest {
             STOP_DOES_NOT_AWAIT_ITS_DRAIN,       CLEAN_STOP,   BLUE_GREEN|SCALE_IN
             REPLACEMENT_JOINS_BESIDE_THE_DEAD,   REPLACEMENT,  STOPPED_REPLACEMENT
             DRAIN_OF_A_STOP_IS_FORGOTTEN,        RETURN,       with autopilot.*(FULL_STOP|VOLUME) x. with a grace
-            OUTDATED_ADDRESSES_ARE_NOT_TRIED,    ONE_CLUSTER,  without autopilot.*CLOSED_TO_OLD
+            OUTDATED_ADDRESSES_ARE_NOT_TRIED,    CLEAN_STOP,   without autopilot.*CLOSED_TO_OLD
             REMEMBERED_CLUSTER_HAS_NO_VETO,      MEMORY,       FORGOTTEN_VOLUME|CLONED
             """)
     @Tag("recorded")

@@ -5,7 +5,6 @@ import io.keplerfs.values.Disks;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Optional;
 import java.util.SplittableRandom;
 import java.util.stream.Stream;
 
@@ -51,16 +50,16 @@ final class PlatformPlan {
 
     final long seed;
     final List<Step> steps = new ArrayList<>();
+    /** False for {@code autopilot: false}, with which a stop only leaves. */
     boolean autopilot = true;
+    /** Whether the application sets {@code on-shutdown: leave}, which works with temporary disks too. */
+    boolean onlyLeaves;
     /** Whether the host holds the join until it has started. Otherwise it is a plain Java program. */
     boolean isSpring = true;
 
-    /** Whether the autopilot runs with {@code on-shutdown: leave}. */
-    boolean onlyLeaves;
-
     int expectedNodes = 3;
     int instances = 3;
-    /** Whether the application states the kind of its disks, instead of the autopilot and the expected nodes. */
+    /** Whether the application states the kind of its disks, instead of the expected nodes. Otherwise they count as lasting. */
     boolean statesDisks;
 
     /** Whether the application names a target as its backup. */
@@ -81,7 +80,7 @@ final class PlatformPlan {
     /** The longest delay of a message and of a sync. Long ones stretch a move, so that stops and kills fall into it. */
     int latencyMillis = 1;
 
-    /** Three Spring instances with autopilot, whose disks and addresses end with them. */
+    /** Three Spring instances that state only the expected nodes, and whose disks and addresses end with them. */
     PlatformPlan(long seed, Step... steps) {
         this.seed = seed;
         this.steps.addAll(List.of(steps));
@@ -94,11 +93,11 @@ final class PlatformPlan {
         plan.isSpring = random.nextInt(3) > 0;
         plan.expectedNodes = random.nextInt(4) > 0 ? 3 : random.nextInt(1, 5);
         plan.instances = plan.expectedNodes + (random.nextInt(3) > 0 ? 0 : random.nextInt(1, 3));
-        plan.keepsDisks = random.nextBoolean() || !plan.autopilot;
+        plan.keepsDisks = random.nextBoolean() || !plan.autopilot || plan.expectedNodes < World.REPLICATION;
         plan.keepsAddresses = random.nextInt(3) == 0;
         plan.isHasty = random.nextBoolean();
         plan.latencyMillis = List.of(1, 1, 5, 25).get(random.nextInt(4));
-        plan.onlyLeaves = plan.autopilot && plan.isSpring && plan.keepsDisks && random.nextInt(6) == 0;
+        plan.autopilot &= !(plan.autopilot && plan.isSpring && plan.keepsDisks && random.nextInt(6) == 0);
         int length = random.nextInt(1, 4);
         while (plan.steps.size() < length) {
             plan.steps.add(plan.drawStep(random));
@@ -146,16 +145,16 @@ final class PlatformPlan {
         return hasBackup && !keepsDisks;
     }
 
-    /** Empty if the application does not state it. */
-    Optional<Disks> disks() {
-        return statesDisks ? Optional.of(keepsDisks ? Disks.LASTING : Disks.TEMPORARY) : Optional.empty();
+    /** The kind of disks that the nodes assume. */
+    Disks disks() {
+        return statesDisks && !keepsDisks ? Disks.TEMPORARY : Disks.LASTING;
     }
 
     private Step drawStep(SplittableRandom random) {
         List<Scene> scenes = Stream.of(Scene.values()).filter(this::isPromised).toList();
         Scene scene = scenes.get(random.nextInt(scenes.size()));
         if (scene == Scene.SCALE_OUT && !autopilot && random.nextBoolean()) {
-            // Only here does nothing but the sixth law prevent a second cluster.
+            // These instances find their cluster only through outdated rows.
             return Step.of(scene, expectedNodes).with(Database.CLOSED_TO_OLD);
         }
         boolean isCutOff = random.nextInt(scene == Scene.FULL_STOP ? 2 : 5) == 0;
@@ -169,7 +168,7 @@ final class PlatformPlan {
 
     /** Whether the laws say how the scene ends with this configuration. */
     private boolean isPromised(Scene scene) {
-        boolean replacesDisks = autopilot && !onlyLeaves && expectedNodes >= World.REPLICATION;
+        boolean replacesDisks = autopilot && expectedNodes >= World.REPLICATION;
         return switch (scene) {
             case SCALE_OUT, FULL_STOP -> true;
             case FORGOTTEN_VOLUME -> !restoresByItself();
@@ -177,8 +176,8 @@ final class PlatformPlan {
             case KILLED_RESTORE -> restoresByItself();
             case STOP_FIRST -> keepsDisks || replacesDisks;
             case CRASH_LOOP -> autopilot || isSpring;
-            case START_FIRST, BLUE_GREEN, CANARY, SCALE_IN -> autopilot && !onlyLeaves;
-            case SHORT_JOB -> autopilot;
+            case START_FIRST, BLUE_GREEN, CANARY, SCALE_IN -> replacesDisks;
+            case SHORT_JOB -> autopilot || isSpring;
             case LOST_MACHINE, STOPPED_REPLACEMENT -> replacesDisks;
             case LOST_MAJORITY -> expectedNodes >= World.REPLICATION && !steps.isEmpty();
             case PAUSE_ON_FULL_DISKS, LARGER_DISK, STOP_TOGETHER, SCALE_TO_ONE, RECREATE -> statesDisks;
@@ -195,9 +194,7 @@ final class PlatformPlan {
                         isSpring ? "Spring" : "plain",
                         expectedNodes,
                         autopilot ? "with" : "without",
-                        onlyLeaves
-                                ? " that only leaves"
-                                : disks().map(kind -> " for " + kind + " disks").orElse(""),
+                        statesDisks ? " for " + disks() + " disks" : "",
                         keepsDisks ? "kept" : "new",
                         keepsAddresses ? "kept" : "new",
                         (hasBackup ? ", backup" : "")

@@ -155,7 +155,8 @@ class PlatformTest {
 
             run.world.pass(Duration.ofSeconds(50));
 
-            assertThat(cutOff).noneMatch(Instance::isReady);
+            assertThat(added).noneMatch(Instance::isReady);
+            assertThat(cutOff).noneMatch(Instance::takesCalls);
             assertThat(members.subList(1, 3)).allMatch(Instance::isReady);
             run.world.network().heal();
             run.judge.awaitRest();

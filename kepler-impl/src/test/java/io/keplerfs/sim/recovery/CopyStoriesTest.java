@@ -184,7 +184,8 @@ class CopyStoriesTest {
 
         assertServesNothing(a, "put back to an earlier state");
         assertThat(health(c))
-                .startsWith("no answer from n2; put back to an earlier state, and not healed yet: n1. Start n2.");
+                .startsWith(
+                        "no answer from n2; put back to an earlier state, and not healed yet: n1. Start n2 again with the same data.");
     }
 
     /** Only a and b have the write. Then a is put back, and meets only c, which knows that a had come further. */

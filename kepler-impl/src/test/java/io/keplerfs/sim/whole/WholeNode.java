@@ -78,7 +78,10 @@ public class WholeNode {
 
     public String zone = "";
     /** For the next start. */
-    public Autopilot autopilot = Autopilot.OFF;
+    public Autopilot autopilot = Autopilot.LEAVING;
+
+    /** For the next start. */
+    public OptionalInt minimumOwners = OptionalInt.empty();
 
     public int replication = World.REPLICATION;
 
@@ -313,15 +316,12 @@ public class WholeNode {
 
     protected NodeParts.Policy policy() {
         return new NodeParts.Policy(
-                new ViewPolicy(world.evictAfter, true, OptionalInt.empty(), autopilot),
+                new ViewPolicy(world.evictAfter, true, minimumOwners, autopilot),
                 rebalanceBytesPerSecond,
                 retention,
-                0,
-                Duration.ofSeconds(30),
                 true,
                 ownsData,
-                compressesChunks,
-                Optional.empty());
+                compressesChunks);
     }
 
     protected MemberInfo info(long incarnation) {

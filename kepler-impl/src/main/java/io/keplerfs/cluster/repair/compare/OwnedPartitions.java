@@ -37,7 +37,7 @@ final class OwnedPartitions {
         this.view = view;
         this.before = informed != null && informed.clusterId().equals(view.clusterId()) ? informed : null;
         this.followsEviction = before != null && hasEvicted(before, view);
-        this.withoutDrains = node.views().candidacy().autopilot().isOn()
+        this.withoutDrains = node.views().candidacy().autopilot().handsOver()
                         && view.members().stream().anyMatch(ViewMember::draining)
                 ? view.successor(view.members().stream()
                         .map(member -> member.withDraining(false))

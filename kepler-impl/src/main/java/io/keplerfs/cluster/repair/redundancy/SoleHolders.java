@@ -1,13 +1,17 @@
 package io.keplerfs.cluster.repair.redundancy;
 
+import com.google.common.collect.Maps;
+import com.google.common.collect.Sets;
 import io.keplerfs.base.wire.WireReader;
 import io.keplerfs.base.wire.WireWriter;
 import io.keplerfs.cluster.repair.compare.AntiEntropy;
 import io.keplerfs.cluster.repair.context.RepairContext;
 import io.keplerfs.cluster.repair.redundancy.UniqueData.Kind;
+import io.keplerfs.cluster.replication.DiskUsageRpc;
 import io.keplerfs.cluster.rpc.MessageKind;
 import io.keplerfs.cluster.view.Ownership;
 import io.keplerfs.cluster.view.View;
+import io.keplerfs.cluster.view.ViewMember;
 import io.keplerfs.cluster.view.ViewProposer.EvictionCheck;
 import io.keplerfs.cluster.view.policy.Autopilot;
 import io.keplerfs.spi.Store;
@@ -27,14 +31,14 @@ import org.slf4j.LoggerFactory;
  * Remembers which other members have the only replicas of something, because a dead member can no longer be asked for its
  * {@link UniqueData}. Confined to the loop, except where a method says otherwise.
  *
- * <p>A member is noted when it owns data in a view with one replica, survives a forced view, or joins with files of its own. With an
- * autopilot, so is each owner that survives an eviction, so that no second one follows before the replicas are restored. This node
+ * <p>A member is noted when it owns data in a view with one replica, survives a forced view, or joins with files of its own. If members
+ * are evicted early, so is each owner that survives an eviction, so that no second one follows before the replicas are restored. This node
  * then asks until the other owners have everything. Without such a member it sends nothing. See docs/internals/protocol.md#unique-data.
  *
  * <pre>
  * request                u8 kind
  * answer                 long stage | bool brings files | bool has unique data | bool has chunks | bool lacks nothing | holders
- *                          | [ bool awaits no copy | [ survivors ] ], only with an autopilot
+ *                          | [ bool awaits no copy | [ survivors ] ], only if members are evicted early
  * setting "sole holders" holders | [ survivors ]
  * survivors              list of uuid: the holders that are only noted because of an eviction
  * holders                list of (uuid member | bool its own report counts)
@@ -99,6 +103,9 @@ public final class SoleHolders implements EvictionCheck {
         }
     }
 
+    /** @param full those of the members that await copies and have no room for them */
+    private record Round(Map<NodeId, Answer> answers, Set<NodeId> full) {}
+
     private final RepairContext node;
     private final AntiEntropy antiEntropy;
     private final UniqueData unique;
@@ -154,7 +161,7 @@ public final class SoleHolders implements EvictionCheck {
                 holders,
                 hasReadReachable
                         && awaitsNoCopy
-                        && node.views().candidacy().autopilot().isOn());
+                        && node.views().candidacy().autopilot().evictsEarly());
     }
 
     /** Follows the views from now on. Call it once, on the loop. */
@@ -190,17 +197,21 @@ public final class SoleHolders implements EvictionCheck {
 
     @Override
     public CompletableFuture<Autopilot.Replicas> replicasAt(List<NodeId> owners, Ownership settled) {
-        return ask(owners).thenApply(answers -> {
-            answers.values().removeIf(answer -> answer.stage() != settled.stage());
-            if (answers.size() < owners.size()) {
-                return Autopilot.Replicas.AWAITED;
-            } else if (answers.values().stream().allMatch(Answer::lacksNothing)) {
-                return Autopilot.Replicas.COMPLETE;
-            }
-            return answers.values().stream().allMatch(Answer::awaitsNoCopy)
-                    ? Autopilot.Replicas.NONE_AWAITED
-                    : Autopilot.Replicas.AWAITED;
-        });
+        boolean hasDrain = settled.current().members().stream().anyMatch(ViewMember::draining);
+        return ask(owners)
+                .thenCompose(answers -> withFullDisks(answers, hasDrain))
+                .thenApply(found -> {
+                    Map<NodeId, Answer> answers = found.answers();
+                    answers.values().removeIf(answer -> answer.stage() != settled.stage());
+                    if (answers.size() < owners.size()) {
+                        return Autopilot.Replicas.AWAITED;
+                    } else if (answers.values().stream().allMatch(Answer::lacksNothing)) {
+                        return Autopilot.Replicas.COMPLETE;
+                    }
+                    return haveWhatFits(owners, settled, found)
+                            ? Autopilot.Replicas.NONE_AWAITED
+                            : Autopilot.Replicas.AWAITED;
+                });
     }
 
     private void follow(Ownership now) {
@@ -254,19 +265,39 @@ public final class SoleHolders implements EvictionCheck {
             boolean awaitsOwners = holders.containsValue(Awaited.COPIES) || holders.containsValue(Awaited.REFILL);
             asked.addAll(awaitsOwners ? now.current().owners() : List.of());
         }
-        node.loop().when(ask(asked), (answers, never) -> {
-            if (answers != null && beganNanos == stageBeganNanos) {
-                answers.values().removeIf(answer -> answer.stage() != now.stage());
-                learn(now, answers, mayEnd);
-                long pauseNanos = (node.loop().nanoTime() - beganNanos) / PAUSES_PER_WAIT;
-                Duration pause = Duration.ofNanos(
-                        Math.max(FIRST_PAUSE.toNanos(), Math.min(LONGEST_PAUSE.toNanos(), pauseNanos)));
-                node.loop().schedule(pause, () -> round(now, beganNanos));
-            }
-        });
+        node.loop()
+                .when(ask(asked).thenCompose(answers -> withFullDisks(answers, hasDeadSurvivor())), (found, never) -> {
+                    if (found != null && beganNanos == stageBeganNanos) {
+                        Map<NodeId, Answer> answers = found.answers();
+                        answers.values().removeIf(answer -> answer.stage() != now.stage());
+                        learn(now, found, mayEnd);
+                        long pauseNanos = (node.loop().nanoTime() - beganNanos) / PAUSES_PER_WAIT;
+                        Duration pause = Duration.ofNanos(
+                                Math.max(FIRST_PAUSE.toNanos(), Math.min(LONGEST_PAUSE.toNanos(), pauseNanos)));
+                        node.loop().schedule(pause, () -> round(now, beganNanos));
+                    }
+                });
     }
 
-    private void learn(Ownership now, Map<NodeId, Answer> answers, boolean mayEnd) {
+    private boolean hasDeadSurvivor() {
+        return holders.keySet().stream()
+                .anyMatch(holder ->
+                        holders.get(holder) == Awaited.REFILL && !node.rpc().reachable(holder));
+    }
+
+    /** Asks for the disks only if an eviction waits for owners that await copies. */
+    private CompletableFuture<Round> withFullDisks(Map<NodeId, Answer> answers, boolean evictionWaits) {
+        Set<NodeId> awaiting =
+                Maps.filterValues(answers, answer -> !answer.awaitsNoCopy()).keySet();
+        return evictionWaits && !awaiting.isEmpty()
+                ? node.loop()
+                        .onLoop(new DiskUsageRpc(node.rpc()).full(awaiting))
+                        .thenApply(full -> new Round(answers, full))
+                : CompletableFuture.completedFuture(new Round(answers, Set.of()));
+    }
+
+    private void learn(Ownership now, Round found, boolean mayEnd) {
+        Map<NodeId, Answer> answers = found.answers();
         View view = now.current();
         Map<NodeId, Awaited> next = new TreeMap<>(holders);
         if (mayEnd) {
@@ -274,7 +305,7 @@ public final class SoleHolders implements EvictionCheck {
                 case OWN_REPORT -> false;
                 case COPIES -> isCopied(holder.getKey(), view, answers);
                 case REFILL ->
-                    isCopied(holder.getKey(), view, answers) || isRefilledWithout(holder.getKey(), now, answers);
+                    isCopied(holder.getKey(), view, answers) || isRefilledWithout(holder.getKey(), now, found);
             });
         }
         answers.forEach((member, answer) -> {
@@ -298,15 +329,26 @@ public final class SoleHolders implements EvictionCheck {
                         .allMatch(answer -> answer != null && answer.lacksNothing());
     }
 
-    private boolean isRefilledWithout(NodeId holder, Ownership settled, Map<NodeId, Answer> answers) {
+    private boolean isRefilledWithout(NodeId holder, Ownership settled, Round found) {
         Set<NodeId> living = new TreeSet<>(settled.allMembers());
         living.removeIf(member -> !node.rpc().reachable(member));
         return !living.contains(holder)
                 && !settled.lacksMajority(living)
-                && settled.current().owners().stream()
-                        .filter(living::contains)
-                        .map(answers::get)
-                        .allMatch(answer -> answer != null && answer.awaitsNoCopy());
+                && haveWhatFits(
+                        settled.current().owners().stream()
+                                .filter(living::contains)
+                                .toList(),
+                        settled,
+                        found);
+    }
+
+    /** A full owner never gets its copies, and only the eviction lets a larger disk in. Another owner of its files must have them. */
+    private static boolean haveWhatFits(List<NodeId> owners, Ownership settled, Round found) {
+        Set<NodeId> refilled =
+                Maps.filterValues(found.answers(), Answer::awaitsNoCopy).keySet();
+        return refilled.containsAll(owners)
+                || (settled.isCoveredBy(refilled)
+                        && Sets.union(refilled, found.full()).containsAll(owners));
     }
 
     private CompletableFuture<Map<NodeId, Answer>> ask(Collection<NodeId> members) {

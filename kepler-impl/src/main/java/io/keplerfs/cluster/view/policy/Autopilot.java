@@ -8,16 +8,15 @@ import java.util.Optional;
 
 /**
  * Says when an owner may go without an operator: only if enough others remain, by a drain if it lives, and by an early eviction if it
- * is dead. {@code ViewPolicy} applies these limits to a view, and {@link Candidacy} delays the join. See
+ * is dead. {@code ViewPolicy} applies the {@link DiskRules} to a view, and {@link Candidacy} delays the join. See
  * docs/internals/protocol.md#autopilot.
  *
- * @param floor the expected nodes, which must remain as owners. 0 if the autopilot is off, or only the disks decide
- * @param handsOver whether an owner drains when it is closed
- * @param evictsEarly whether dead members go before the usual time
- * @param disks if present, {@link DiskRules} replace the floor
+ * @param onShutdown empty if the kind of disks decides
+ * @param expectedNodes 0 if it is not set
  */
-public record Autopilot(int floor, boolean handsOver, boolean evictsEarly, Optional<Disks> disks) {
-    public static final Autopilot OFF = new Autopilot(0, false, false);
+public record Autopilot(Disks disks, Optional<OnShutdown> onShutdown, int expectedNodes) {
+    /** The rules of the standalone server: disks return, so a stop moves no data. */
+    public static final Autopilot LEAVING = new Autopilot(Disks.LASTING, Optional.of(OnShutdown.LEAVE), 0);
 
     /** Longer than a crash loop or a short job runs. */
     static final Duration STABLE_AFTER = Duration.ofSeconds(10);
@@ -34,27 +33,31 @@ public record Autopilot(int floor, boolean handsOver, boolean evictsEarly, Optio
         AWAITED
     }
 
-    public Autopilot(int floor, boolean handsOver, boolean evictsEarly) {
-        this(floor, handsOver, evictsEarly, Optional.empty());
-    }
-
-    /** An explicit choice of what a stop does overrules the hand-over. If nodes only leave, their disks return, so none is evicted early. */
+    /** A node without data has nothing to hand over, whatever it shares with the configuration of the owners. */
     public static Autopilot of(KeplerOptions options, Optional<OnShutdown> onShutdown) {
-        return options.autopilot() && options.ownsData()
-                ? new Autopilot(
-                        options.expectedNodes(),
-                        onShutdown.isEmpty(),
-                        !onShutdown.equals(Optional.of(OnShutdown.LEAVE)),
-                        options.disks())
-                : OFF;
+        return new Autopilot(
+                options.disks().orElseThrow(),
+                options.ownsData() ? onShutdown : Optional.of(OnShutdown.LEAVE),
+                options.expectedNodes());
     }
 
-    public static Autopilot keeping(int floor) {
-        return new Autopilot(floor, true, true);
+    public Autopilot with(OnShutdown choice) {
+        return new Autopilot(disks, Optional.of(choice), expectedNodes);
     }
 
-    public boolean isOn() {
-        return floor > 0 || disks.isPresent();
+    /** Whether an owner drains when it is closed, if enough others remain. */
+    public boolean handsOver() {
+        return !onShutdown.equals(Optional.of(OnShutdown.LEAVE));
+    }
+
+    /** Whether an owner that is closed drains as on the order of an operator, and waits for a new node if too few would remain. */
+    public boolean insistsOnDrain() {
+        return onShutdown.equals(Optional.of(OnShutdown.DRAIN));
+    }
+
+    /** Whether dead members go before the usual time. If nodes only leave, their disks return, so none does. */
+    public boolean evictsEarly() {
+        return handsOver();
     }
 
     /** For how long a member that has died during its drain stays in the view. */

@@ -10,12 +10,12 @@ import java.util.concurrent.CompletableFuture;
  * {@code LevelPromise}, so that members keep it out and ask again. Thread-safe.
  *
  * <p>A node that waits is a <em>candidate</em>. It follows the views ({@code CandidateEntry}), and serves calls as a member without data
- * does. A node with neither an {@link Autopilot} nor a host to wait for is stable from its start, and is never a candidate.
+ * does. A node that only leaves at its stop, and has no host to wait for, is stable from its start, and is never a candidate.
  */
 public final class Candidacy {
     /** Startup code that never returns, or that waits for this node to own data, delays the join by this time. */
     private static final Duration LONGEST_START = Duration.ofMinutes(10);
-    /** With an autopilot, so long a host may run its startup tasks. Those of a worker never end. */
+    /** So long the host of a new node may run its startup tasks. Those of a worker never end. */
     private static final Duration LONGEST_TASKS = Duration.ofMinutes(2);
     /** A member that has a promise proposes the next view within this time, unless something holds the view up. */
     private static final Duration PROMISE_IS_USED_WITHIN = Duration.ofSeconds(5);
@@ -24,7 +24,7 @@ public final class Candidacy {
 
     private final CompletableFuture<Void> stable = new CompletableFuture<>();
 
-    private volatile Autopilot autopilot = Autopilot.OFF;
+    private volatile Autopilot autopilot = Autopilot.LEAVING;
     private volatile boolean awaitsHost;
     /** Whether the store has ever belonged to a member of its present cluster. */
     private volatile boolean wasMember;
@@ -38,7 +38,7 @@ public final class Candidacy {
         this.loop = loop;
     }
 
-    /** Call it once, before any message arrives. */
+    /** Call it before any message arrives. A host may call it again before the stop begins. */
     public void use(Autopilot rules) {
         autopilot = rules;
     }
@@ -64,12 +64,12 @@ public final class Candidacy {
 
     /** Is told that the host has built all its parts, and now runs tasks that can still make its start fail. */
     public void hostRunsTasks() {
-        joinWithin(autopilot.isOn() && !wasMember ? LONGEST_TASKS : Autopilot.STABLE_AFTER);
+        joinWithin(wasMember ? Autopilot.STABLE_AFTER : LONGEST_TASKS);
     }
 
     /** Is told that the host has started, or that it waits for this node to own data. */
     public void hostIsReady() {
-        joinWithin(autopilot.isOn() && !wasMember ? Autopilot.STABLE_AFTER : Duration.ZERO);
+        joinWithin(!wasMember ? Autopilot.STABLE_AFTER : Duration.ZERO);
     }
 
     public void joinWithin(Duration time) {
@@ -123,7 +123,7 @@ public final class Candidacy {
         return promisedNanos.isPresent();
     }
 
-    /** Whether a view with this node may be under way. A member with an autopilot asks again right before it proposes. */
+    /** Whether a view with this node may be under way. A member that hands over asks again right before it proposes. */
     public boolean mayBeJoining() {
         return promisedNanos
                 .filter(at -> loop.nanoTime() - at < PROMISE_IS_USED_WITHIN.toNanos())
@@ -131,7 +131,7 @@ public final class Candidacy {
     }
 
     public boolean isDelayed() {
-        return awaitsHost || autopilot.isOn();
+        return awaitsHost || autopilot.handsOver();
     }
 
     public boolean isStable() {
@@ -143,9 +143,9 @@ public final class Candidacy {
         return isDelayed() && !hasJoined;
     }
 
-    /** Whether this node has restarted with an autopilot, and is about to undo the drain of its last run. */
+    /** Whether this node has restarted, and is about to undo the drain of its last run. */
     public boolean isReturning() {
-        return autopilot.isOn() && wasMember && isCandidate() && isStable() && !closing;
+        return wasMember && isCandidate() && isStable() && !closing;
     }
 
     public boolean wasMember() {
@@ -169,7 +169,7 @@ public final class Candidacy {
     /** Says what a node that is not stable waits for. */
     public String reasonToWait() {
         return "this node serves calls, and joins the owners "
-                + (autopilot.isOn() && !wasMember ? Autopilot.STABLE_AFTER.toSeconds() + " s after " : "when ")
+                + (!wasMember ? Autopilot.STABLE_AFTER.toSeconds() + " s after " : "when ")
                 + (awaitsHost ? "the application" : "it") + " has started";
     }
 }

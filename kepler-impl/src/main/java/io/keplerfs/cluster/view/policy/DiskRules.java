@@ -12,6 +12,7 @@ import java.util.OptionalInt;
  * an owner stops, and enough others remain  it hands its data over           the same
  * an owner stops, and fewer remain          it keeps its place               it hands over, down to one owner
  * an owner is dead, and a new node waits    it is evicted after 60 s         the same
+ * it has stopped, and could not hand over   a new node replaces it at once   the same
  * an owner is dead, and none waits          it is evicted after evictAfter   it is evicted after 60 s
  * </pre>
  *
