@@ -245,13 +245,14 @@ public final class SqlitePages {
     }
 
     private void zero(int number, ByteBuffer page, BitSet unused) throws IOException {
-        byte[] wiped = page.array().clone();
+        byte[] wiped = new byte[pageBytes];
+        page.get(0, wiped);
         for (int from = unused.nextSetBit(0); from >= 0; ) {
             int to = unused.nextClearBit(from);
             Arrays.fill(wiped, from, to, (byte) 0);
             from = unused.nextSetBit(to);
         }
-        if (!Arrays.equals(wiped, page.array())) {
+        if (!page.equals(ByteBuffer.wrap(wiped))) {
             file.write((number - 1L) * pageBytes, wiped);
         }
     }
