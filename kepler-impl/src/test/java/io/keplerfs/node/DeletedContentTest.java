@@ -7,10 +7,12 @@ import static org.awaitility.Awaitility.await;
 
 import io.keplerfs.Bucket;
 import io.keplerfs.Durability;
+import io.keplerfs.KeplerOptions;
 import io.keplerfs.PutOptions;
 import io.keplerfs.backend.disk.LogFixture;
 import io.keplerfs.backend.disk.tables.SqlTransaction;
 import io.keplerfs.cluster.repair.context.RetentionTimes;
+import io.keplerfs.cluster.view.FormerRegisters;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -55,6 +57,16 @@ class DeletedContentTest {
     private List<String> found(List<String> marks) throws IOException {
         String bytes = LogFixture.bytesIn(home);
         return marks.stream().filter(bytes::contains).toList();
+    }
+
+    /** The wiping begins after the retention of the trash, and hourly rounds precede it. */
+    @Test
+    void theDefaultsLeaveHoursToSpareWithinTwoDays() {
+        KeplerOptions defaults = KeplerOptions.local("a", home).build();
+
+        assertThat(List.of(defaults.collectAfter(), FormerRegisters.KEEP_ASIDE))
+                .allSatisfy(wait -> assertThat(wait.plus(defaults.trashRetention()))
+                        .isLessThan(Duration.ofDays(2).minusHours(6)));
     }
 
     @Test

@@ -37,8 +37,11 @@ import org.slf4j.LoggerFactory;
  * it. Such a register is set aside. See docs/internals/protocol.md#members-that-return.
  */
 public final class FormerRegisters {
-    /** Time for an operator to look at rows that were set aside, although the cluster lacks none of their data. */
-    public static final Duration KEEP_ASIDE = Duration.ofDays(7);
+    /**
+     * Time for an operator to look at rows that were set aside, although the cluster lacks none of their data. Some may be of files
+     * that were deleted since, and those must leave the disk within two days.
+     */
+    public static final Duration KEEP_ASIDE = Duration.ofHours(12);
 
     /** Leaves time for the space to come back within the hour for which a node keeps surplus chunks. */
     private static final Duration LONGEST_WAIT = Duration.ofMinutes(30);

@@ -69,7 +69,7 @@ class SetAsideStoriesTest {
     private WholeNode survivor = world.nodes.get(2);
     private List<WholeNode> lost = List.copyOf(world.nodes.subList(0, 2));
     private final NavigableMap<RegisterKey, RegisterRow> asideOnFirst = new TreeMap<>();
-    private boolean isWeekOver;
+    private boolean isTimeAsideOver;
 
     @Test
     void filesThatTheClusterHasHoldNothingUp() {
@@ -155,7 +155,7 @@ class SetAsideStoriesTest {
         leaveSurvivorBehind();
         world.put(lost.get(0), "missed", "m".repeat(WholeNode.CHUNK));
         forceAndReturn();
-        isWeekOver = true;
+        isTimeAsideOver = true;
         world.put(survivor, "garbage", "g".repeat(WholeNode.CHUNK));
         world.await(files(survivor).deleteAsync("garbage"));
 
@@ -190,7 +190,7 @@ class SetAsideStoriesTest {
         world.await(files(survivor).copyAsync("log", "log.1", PutOptions.defaults()));
         world.await(files(survivor).deleteAsync("log"));
         comeBack();
-        isWeekOver = true;
+        isTimeAsideOver = true;
 
         assertThat(obstacleAfterAWhile().contains(REPORT)).isEqualTo(isMissed);
         world.pass(Duration.ofMinutes(3));
@@ -458,7 +458,7 @@ class SetAsideStoriesTest {
             owners.forEach(
                     owner -> owner.diskContent.alter(tables -> tables.putRegister(standIn(tables.register(key)))));
         }
-        isWeekOver = true;
+        isTimeAsideOver = true;
         lost.get(0).start();
         world.awaitOne(world.nodes);
         world.pass(Duration.ofMinutes(1));
@@ -640,7 +640,7 @@ class SetAsideStoriesTest {
                             (same, row) -> new RegisterRow(
                                     key, row.promised(), row.accepted(), row.value(), (byte[]) arguments[2]));
                 }
-                if (method.getName().equals("purgeSetAside") && isWeekOver) {
+                if (method.getName().equals("purgeSetAside") && isTimeAsideOver) {
                     asideOnFirst.clear();
                 }
                 try {
