@@ -17,6 +17,8 @@ import io.keplerfs.admin.Right;
 import io.keplerfs.admin.Rights;
 import io.keplerfs.base.async.CompletionFailures;
 import io.keplerfs.files.EmbeddedCluster;
+import io.keplerfs.inner.SweptPath;
+import io.keplerfs.inner.UploadPath;
 import io.keplerfs.text.Placeholders;
 import java.time.Duration;
 import java.util.List;
@@ -91,6 +93,11 @@ public final class Provisioning implements AutoCloseable {
                 "expiry rules of bucket " + bucket,
                 () -> setExpiry(cluster, bucket, rules),
                 new CompletableFuture<>()));
+    }
+
+    /** Keeps a node from denying a file of the path while the verdict has an obstacle. The result ends that. */
+    public static Runnable expectFiles(KeplerCluster cluster, UploadPath path, SweptPath.Verdict verdict) {
+        return cluster instanceof EmbeddedCluster node ? node.expectFiles(path, verdict) : () -> {};
     }
 
     /** Calls through a node that miss the bucket wait for the returned future. */

@@ -2,7 +2,6 @@ package io.keplerfs.spring;
 
 import io.keplerfs.KeplerCluster;
 import io.keplerfs.KeplerNode;
-import io.keplerfs.files.EmbeddedCluster;
 import io.keplerfs.inner.SweptPath;
 import io.keplerfs.inner.UploadPath;
 import io.keplerfs.jdbc.UploadSweeper;
@@ -124,9 +123,8 @@ final class UploadSweeps implements SmartLifecycle, AutoCloseable {
         Thread thread = new IsolatedThreads().newThread("kepler-sweep", check.begin(sweeper));
         endings.add(thread::interrupt);
         KeplerNode node = beans.getBeanProvider(KeplerNode.class).getIfUnique();
-        if (node != null && node.cluster() instanceof EmbeddedCluster own) {
-            own.expectedFiles().add(path, check);
-            endings.add(() -> own.expectedFiles().remove(path, check));
+        if (node != null) {
+            endings.add(Provisioning.expectFiles(node.cluster(), path, check));
         }
         Provisioning buckets = beans.getBean(Provisioning.class);
         buckets.alsoReport(() ->

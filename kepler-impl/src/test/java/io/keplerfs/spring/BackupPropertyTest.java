@@ -91,8 +91,7 @@ class BackupPropertyTest {
             DataSource database = database();
             try (var connection = database.getConnection();
                     var statement = connection.createStatement()) {
-                statement.execute(
-                        "CREATE TABLE document (file_key VARCHAR(100)); INSERT INTO document VALUES ('documents/a')");
+                statement.execute("CREATE TABLE document (file_key VARCHAR(100))");
             }
             for (int start = 1; start <= 2; start++) {
                 boolean isFirst = start == 1;
@@ -115,6 +114,10 @@ class BackupPropertyTest {
                                             .status()
                                             .equals(HealthReport.UP));
                             if (isFirst) {
+                                try (var connection = database.getConnection();
+                                        var statement = connection.createStatement()) {
+                                    statement.execute("INSERT INTO document VALUES ('documents/a')");
+                                }
                                 assertThat(cluster.buckets())
                                         .extracting(BucketInfo::name)
                                         .containsExactly("kepler-trash.files");
