@@ -159,7 +159,8 @@ final class HttpCalls {
                 route("GET /", ""),
                 route("GET /ui/{path}", node -> "/ui/missing", "", 404),
                 route("GET /health/live", ""),
-                route("GET /health/ready", ""),
+                // The fast writes that wait on this node keep it from getting ready.
+                route("GET /health/ready", node -> "/health/ready", "", 503),
                 route("GET /health/redundant", node -> "/health/redundant", "", 503),
                 route("GET /metrics", "").ofAll(),
                 route("GET /v1/cluster", ""),
