@@ -35,15 +35,11 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BooleanSupplier;
 import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /** Gives the application access to its running node, and closes the node. Thread-safe. */
 final class EmbeddedNode implements KeplerNode, NodeAdmin, HostedNode {
     private static final Duration READY_INTERVAL = Duration.ofMillis(50);
     private static final Duration PROGRESS_INTERVAL = Duration.ofMillis(500);
-
-    private static final Logger log = LoggerFactory.getLogger(EmbeddedNode.class);
 
     private final NodeId id;
     private final KeplerOptions options;

@@ -21,8 +21,7 @@ import java.util.stream.Stream;
 public record ViewPolicy(
         Duration evictAfter, boolean replaceSameLabel, OptionalInt minimumOwners, Autopilot autopilot) {
     private DiskRules diskRules(View view) {
-        return DiskRules.of(
-                autopilot.disks(), view.replication(), autopilot.expectedNodes(), minimumOwners, evictAfter);
+        return DiskRules.of(autopilot.disks(), view.replication(), minimumOwners, evictAfter);
     }
 
     /** Whether the disk of a node that stops is gone. */

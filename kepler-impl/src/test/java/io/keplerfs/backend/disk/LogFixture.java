@@ -2,6 +2,7 @@ package io.keplerfs.backend.disk;
 
 import static io.keplerfs.backend.disk.DiskFixture.done;
 
+import com.google.common.base.Throwables;
 import io.keplerfs.backend.disk.directory.DiskOptions;
 import io.keplerfs.backend.disk.log.CommitLog;
 import io.keplerfs.backend.disk.log.LogFile;
@@ -15,8 +16,10 @@ import io.keplerfs.spi.RegisterRow;
 import io.keplerfs.spi.Store;
 import io.keplerfs.values.NodeId;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -91,6 +94,12 @@ public final class LogFixture {
             for (Path file : tree.filter(Files::isRegularFile).toList()) {
                 all.append(Files.readString(file, StandardCharsets.ISO_8859_1));
             }
+        } catch (NoSuchFileException | UncheckedIOException failure) {
+            // A running node has moved a file, which may now lie in a folder that was searched already.
+            if (Files.isDirectory(directory) && Throwables.getRootCause(failure) instanceof NoSuchFileException) {
+                return bytesIn(directory);
+            }
+            throw failure;
         }
         return all.toString();
     }

@@ -281,6 +281,25 @@ class AutopilotStoriesTest {
     }
 
     @Test
+    void aDeadOwnerIsEvictedAlthoughFewerThanTheExpectedNodesRemain() {
+        world.evictAfter = ofSeconds(60);
+        List<Instance> all = cluster(5);
+        rules = new Autopilot(Disks.LASTING, Optional.empty(), 5);
+        for (Instance node : all) {
+            node.crash();
+            node.autopilot = rules;
+            node.start();
+            node.awaitReady(ofMinutes(1));
+        }
+
+        world.wipe(all.get(4));
+        world.pass(ofMinutes(3));
+
+        assertThat(all.get(0).view().owners()).hasSize(4);
+        assertFiles(all.get(0));
+    }
+
+    @Test
     void aSurvivorOfAnEvictionThatIsKilledDuringItsDrainIsEvictedToo() {
         world.evictAfter = ofSeconds(60);
         List<Instance> all = cluster(5);
@@ -551,7 +570,7 @@ class AutopilotStoriesTest {
 
     /** By default, a Deployment of four has one pod more and one ready pod less during an update. */
     @Test
-    void fourExpectedNodesAreReplacedTwoAtATime() {
+    void fourOwnersAreReplacedTwoAtATime() {
         fewestOwners = OptionalInt.of(4);
         List<Instance> old = cluster(4);
 

@@ -12,7 +12,7 @@ import java.util.Optional;
  * docs/internals/protocol.md#autopilot.
  *
  * @param onShutdown empty if the kind of disks decides
- * @param expectedNodes 0 if it is not set
+ * @param expectedNodes how many nodes must meet to bootstrap a cluster, or 0 if it is not set
  */
 public record Autopilot(Disks disks, Optional<OnShutdown> onShutdown, int expectedNodes) {
     /** The rules of the standalone server: disks return, so a stop moves no data. */

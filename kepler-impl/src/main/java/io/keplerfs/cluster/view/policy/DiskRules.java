@@ -22,16 +22,11 @@ import java.util.OptionalInt;
  * @param stopIsFinal whether a node that stops takes its disk with it. Its stop then also removes owners that are dead or stopping
  */
 public record DiskRules(int fewestOwners, boolean stopIsFinal, Duration evictForReplacementAfter, Duration evictAfter) {
-    /**
-     * @param replicas the replication factor of the cluster
-     * @param expectedNodes 0 if it is not set. Temporary disks need it only to bootstrap, because no owner can keep its place
-     */
-    public static DiskRules of(
-            Disks disks, int replicas, int expectedNodes, OptionalInt minimumOwners, Duration evictAfter) {
+    /** @param replicas the replication factor of the cluster */
+    public static DiskRules of(Disks disks, int replicas, OptionalInt minimumOwners, Duration evictAfter) {
         Duration early = Autopilot.early(evictAfter);
         return switch (disks) {
-            case LASTING ->
-                new DiskRules(Math.max(expectedNodes, minimumOwners.orElse(replicas)), false, early, evictAfter);
+            case LASTING -> new DiskRules(minimumOwners.orElse(replicas), false, early, evictAfter);
             case TEMPORARY -> new DiskRules(minimumOwners.orElse(1), true, early, early);
         };
     }
