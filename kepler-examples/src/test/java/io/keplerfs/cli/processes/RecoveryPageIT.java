@@ -218,7 +218,11 @@ class RecoveryPageIT {
     private void replacementsStartFirst() throws Exception {
         daemons.a().terminate();
         loseDisks(daemons.b(), daemons.c());
-        List<Daemon> replacements = List.of(daemons.b().start(), daemons.c().start());
+        List<Daemon> replacements = List.of(daemons.b(), daemons.c());
+        for (Daemon replacement : replacements) {
+            // By default, they would wait for their third seed.
+            replacement.with("EXPECTED_NODES", "2").start();
+        }
         await("the replacements have founded a cluster")
                 .atMost(Daemons.PATIENCE)
                 .ignoreExceptions()
