@@ -55,7 +55,7 @@ class EverydayCostTest {
             annotate                               |  2  4  4 |  2  5  4
             copy                                   |  1  4  4 |  1  4  4
             delete                                 |  1  2  4 |  1  2  4
-            delete of a missing file               |  1  2  4 |  1  2  4
+            delete of a missing file               |  1  4  4 |  1  4  4
             Files.write of a new file              |  4  7  3 |  4  7  4
             Files.write over a file                |  4  7  3 |  4  7  4
             Files.write with APPEND                |  2  7  6 |  2  7  6
