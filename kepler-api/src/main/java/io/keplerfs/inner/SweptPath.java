@@ -25,7 +25,13 @@ public final class SweptPath implements AutoCloseable {
         /** A download has not found this file. Returns whether it is back from the trash within the timeout. */
         boolean awaitReturn(String key, Duration timeout) throws KeplerException, InterruptedException;
 
-        /** Whether rows name keys below the path, although the cluster has no ledger, and no file there or in the trash. It may run the query. */
+        /** Whether this cluster is the home of the path: it has a file there or in the trash, a ledger, or the mark. It runs no query. */
+        boolean isHome() throws KeplerException;
+
+        /** Notes that this cluster is the home of the path, although rows may come before any file. Only the first call does I/O. */
+        void markAsHome() throws KeplerException;
+
+        /** Whether rows name keys below the path, although this cluster is not its {@linkplain #isHome home}. It may run the query. */
         boolean lacksAllFiles() throws KeplerException, InterruptedException;
 
         /** Stores the order to erase the files there that no row names. */
@@ -34,6 +40,19 @@ public final class SweptPath implements AutoCloseable {
 
     /** Says whether this cluster is the one that has the files of a path. Thread-safe. */
     public interface Verdict {
+        /** The longest wait for a repeated check. Its query may need the connection that the waiting thread has. */
+        Duration PATIENCE = Duration.ofSeconds(5);
+
+        /** False while there is an obstacle, or while the check has passed only because no row names a key. */
+        boolean isFinal();
+
+        /**
+         * Repeats a check that has passed for lack of rows, and does not block. The result completes when the present check has ended.
+         *
+         * @param isMiss anybody can cause a miss, so misses seldom repeat the check
+         */
+        CompletableFuture<Boolean> renew(boolean isMiss);
+
         /** Why the cluster may be another one. Empty if there is no doubt. */
         Optional<String> obstacle();
 
@@ -59,6 +78,14 @@ public final class SweptPath implements AutoCloseable {
         public boolean awaitReturn(String key, Duration timeout) {
             return false;
         }
+
+        @Override
+        public boolean isHome() {
+            return false;
+        }
+
+        @Override
+        public void markAsHome() {}
 
         @Override
         public boolean lacksAllFiles() {
@@ -122,7 +149,8 @@ public final class SweptPath implements AutoCloseable {
     /** The verdict about the path of this file, if the settings have that path. Empty while no path is in doubt. */
     public static Optional<Verdict> verdictOn(KeplerCluster cluster, String bucket, String key) {
         boolean isAnyInDoubt = ALL.stream()
-                .anyMatch(one -> one.verdict.flatMap(Verdict::obstacle).isPresent());
+                .anyMatch(
+                        one -> one.verdict.filter(verdict -> !verdict.isFinal()).isPresent());
         return isAnyInDoubt ? find(cluster, bucket, key, false).flatMap(one -> one.verdict) : Optional.empty();
     }
 

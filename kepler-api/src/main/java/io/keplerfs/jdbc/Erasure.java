@@ -25,14 +25,17 @@ import java.util.function.Predicate;
  * thread. The first line that fits decides about each version, in the bucket and then in the trash:
  *
  * <pre>
- * a row names its key                      it stays
+ * a row names its key                      it stays, unless a later upload has replaced the copy that is in the trash
  * in the bucket, and newer than the order  it stays
  * under a hold                             the order waits for it
- * younger than "after"                     the order waits for it. Its row may still come, so it only moves to the trash
+ * current in the bucket                    it moves to the trash, because a transaction that is still open may give it a row
+ * its key has changed within "after"       the order waits for it
  * otherwise                                it is deleted
  * </pre>
  *
- * <p>A copy in the trash has the time of its move, which does not tell when its file was written. So no sweep moves a key that a committed
+ * <p>Only a <i>confirmed</i> order acts: it is committed, of the query of this sweep, and not older than its bucket. Others are reported.
+ *
+ * <p>A copy in the trash has the time of its move, which does not tell when its file was written. So no sweep moves a file that a committed
  * order {@linkplain #awaits awaits}, and a later upload cannot get into the trash while the order would take it from there.
  */
 final class Erasure {
@@ -44,6 +47,8 @@ final class Erasure {
     private final Sweep.Claim claim;
     private final Instant now;
     private final boolean isDryRun;
+    private final boolean isRestored;
+    private final boolean isConfirmed;
     private final Set<String> erased = new TreeSet<>();
     private final Set<String> held = new TreeSet<>();
     private final Set<String> left = new TreeSet<>();
@@ -65,20 +70,23 @@ final class Erasure {
         this.claim = claim;
         this.now = now;
         this.isDryRun = isDryRun;
+        this.isRestored = order.isOlderThanItsBucket(settings);
+        this.isConfirmed = order.isCommitted() && order.isOfQuery(settings) && !isRestored;
     }
 
-    boolean awaits(String key) {
-        return order.isCommitted() && scope.test(key);
+    /** An order of another query acts again when that query returns, so it keeps later uploads out of the trash meanwhile. */
+    boolean awaits(FileInfo file) {
+        return scope.test(file.key()) && (isConfirmed || (order.isCommitted() && isLater(file)));
     }
 
     /**
      * A failure becomes the problem of the report, and leaves the order for the next sweep.
      *
-     * @param orders all that were listed with this one
+     * @param erasures all that were listed with this one
      */
-    void carryOut(KeysInUse keys, List<ErasureOrder> orders) {
+    void carryOut(KeysInUse keys, List<Erasure> erasures) {
         try {
-            if (!order.isCommitted() && orders.stream().anyMatch(this::isRepeatedBy)) {
+            if (!isConfirmed && erasures.stream().anyMatch(this::isRepeatedBy)) {
                 close();
                 return;
             }
@@ -97,21 +105,19 @@ final class Erasure {
         held.forEach(key -> tally.add(Count.HELD, key));
     }
 
-    private boolean isRepeatedBy(ErasureOrder other) {
-        return other.isCommitted()
-                && other.names(order.target())
-                && other.time().isAfter(order.time());
+    private boolean isRepeatedBy(Erasure other) {
+        return other.isConfirmed
+                && other.order.names(order.target())
+                && other.order.time().isAfter(order.time());
     }
 
     /** An unconfirmed order ends when it makes no difference any more. No transaction lasts longer than an upload may wait for its row. */
     private void conclude() throws KeplerException {
-        if (left.isEmpty() && (order.isCommitted() || !isYoung(order.file()))) {
+        if (left.isEmpty() && (isConfirmed || !isYoung(order.file()))) {
             close();
-        } else if (order.isCommitted() && !isDryRun) {
+        } else if (isConfirmed && !isDryRun) {
             order.narrowTo(settings, left);
-        } else if (!order.isCommitted()
-                && !left.isEmpty()
-                && !SweepState.isRecent(order.time(), SweepState.MINUTE, now)) {
+        } else if (!isConfirmed && !left.isEmpty() && !SweepState.isRecent(order.time(), SweepState.MINUTE, now)) {
             tally.add(Count.UNCONFIRMED_ERASURES, order.target());
         }
     }
@@ -139,27 +145,32 @@ final class Erasure {
                     next = Optional.empty();
                     break;
                 } else if (!ofOneKey.isEmpty() && !ofOneKey.get(0).file().key().equals(key)) {
-                    erase(bucket, ofOneKey);
+                    erase(bucket, ofOneKey, keys);
                     ofOneKey.clear();
                 }
-                if (scope.test(key) && !keys.contains(key)) {
+                if (scope.test(key)) {
                     ofOneKey.add(version);
                 }
             }
         }
-        erase(bucket, ofOneKey);
+        erase(bucket, ofOneKey, keys);
     }
 
-    /** @param versions of one key that no row names, the newest first */
-    private void erase(Bucket bucket, List<FileVersion> versions) throws KeplerException {
+    /** @param versions of one key, the newest first */
+    private void erase(Bucket bucket, List<FileVersion> versions, KeysInUse keys) throws KeplerException {
+        if (versions.isEmpty() || isNeeded(versions.get(0).file().key(), keys)) {
+            return;
+        }
         boolean isInTrash = bucket.name().equals(places.trash.name());
+        List<FileVersion> covered = versions.stream()
+                .filter(version -> isInTrash || version.marker() || !isLater(version.file()))
+                .toList();
+        Predicate<FileVersion> isCurrent = version -> !isInTrash && version.newest() && !version.marker();
+        boolean mayGetRow = covered.stream().anyMatch(isCurrent.or(version -> isYoung(version.file())));
         List<FileVersion> due = new ArrayList<>();
-        for (FileVersion version : versions) {
+        for (FileVersion version : covered) {
             FileInfo file = version.file();
-            if (!isInTrash && !version.marker() && file.modifiedAt().isAfter(order.time())) {
-                continue;
-            }
-            if (!order.isCommitted()) {
+            if (!isConfirmed) {
                 if (!version.marker()) {
                     left.add(file.key());
                 }
@@ -168,9 +179,9 @@ final class Erasure {
             } else if (isHeld(file)) {
                 left.add(file.key());
                 held.add(file.key());
-            } else if (isYoung(file)) {
+            } else if (mayGetRow) {
                 left.add(file.key());
-                if (!isInTrash && version.newest()) {
+                if (isCurrent.test(version)) {
                     moveToTrash(file);
                 }
             } else {
@@ -186,6 +197,25 @@ final class Erasure {
                     .filter(entry -> entry.newest() && !entry.marker())
                     .forEach(entry -> tally.addToTrash(-1, entry.file().sizeBytes()));
         }
+    }
+
+    /** A file that returns for a row leaves the trash. If the copy is still there, the row names a later upload under the same key. */
+    private boolean isNeeded(String key, KeysInUse keys) throws KeplerException {
+        if (!keys.contains(key)) {
+            return false;
+        }
+        claim.keep(false);
+        Optional<FileInfo> copy = places.trash.find(key).filter(entry -> !UploadTrash.isReservation(entry));
+        return copy.isEmpty()
+                || places.files
+                        .find(key)
+                        .filter(file -> isLater(file)
+                                && file.modifiedAt().isAfter(copy.get().modifiedAt()))
+                        .isEmpty();
+    }
+
+    private boolean isLater(FileInfo file) {
+        return !isRestored && file.modifiedAt().isAfter(order.time());
     }
 
     private void moveToTrash(FileInfo file) throws KeplerException {

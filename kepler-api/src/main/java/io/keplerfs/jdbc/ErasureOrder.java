@@ -17,7 +17,8 @@ import java.util.List;
 import java.util.function.Predicate;
 
 /**
- * An order to erase a key or a folder. It is a file below {@code STATE_KEY/erase/} in the trash, with the note {@code target}.
+ * An order to erase a key or a folder. It is a file below {@code STATE_KEY/erase/} in the trash, with the note {@code target}. The note
+ * {@code query} names the query that may carry it out, and {@code bucket} has the time at which the bucket of the files was created.
  *
  * <pre>
  * unconfirmed  stored before the transaction ends. It erases nothing, and a rollback deletes it
@@ -27,6 +28,8 @@ import java.util.function.Predicate;
  */
 record ErasureOrder(FileInfo file) {
     private static final String TARGET = "target";
+    private static final String QUERY = "query";
+    private static final String BUCKET = "bucket";
     private static final String COMMITTED = "committed";
 
     /** Orders for one target can have the same time, and each needs its own file. */
@@ -34,6 +37,16 @@ record ErasureOrder(FileInfo file) {
 
     /** @throws IllegalArgumentException if the target is not below the path */
     static ErasureOrder store(SweepSettings settings, String target, Instant now) throws KeplerException {
+        return store(settings, target, settings.queryHash(), now);
+    }
+
+    /** Orders the erasure of one of its keys anew, for the same query. */
+    void repeatFor(SweepSettings settings, String key, Instant now) throws KeplerException {
+        store(settings, key, note(QUERY), now).commit(settings, Duration.ZERO);
+    }
+
+    private static ErasureOrder store(SweepSettings settings, String target, String query, Instant now)
+            throws KeplerException {
         UploadPath path = settings.path();
         if (!UploadPath.isPossibleKey(target) || !path.covers(target) || target.equals(path.prefix())) {
             throw new IllegalArgumentException(
@@ -42,7 +55,11 @@ record ErasureOrder(FileInfo file) {
         }
         UploadTrash.prepare(settings.cluster(), path);
         PutOptions options = PutOptions.ifAbsent()
-                .withNotes(Notes.NONE.with("prefix", path.prefix()).with(TARGET, target));
+                .withNotes(Notes.NONE
+                        .with("prefix", path.prefix())
+                        .with(TARGET, target)
+                        .with(QUERY, query)
+                        .with(BUCKET, creationOfBucket(settings)));
         for (int attempt = 1; ; attempt++) {
             String key = folder(settings) + StoredKeys.hash(now + " " + attempt + " " + target);
             try {
@@ -60,6 +77,27 @@ record ErasureOrder(FileInfo file) {
                 .map(ErasureOrder::new)
                 .filter(order -> !order.target().isEmpty())
                 .toList();
+    }
+
+    private static String creationOfBucket(SweepSettings settings) throws KeplerException {
+        return Long.toString(settings.cluster()
+                .bucketInfo(settings.path().bucket())
+                .createdAt()
+                .toEpochMilli());
+    }
+
+    /** A restore into a new bucket gives each file a new time, so that the order cannot tell it from a later upload. */
+    boolean isOlderThanItsBucket(SweepSettings settings) throws KeplerException {
+        return !note(BUCKET).equals(creationOfBucket(settings));
+    }
+
+    /** Another query may lack a table whose rows the application has kept. */
+    boolean isOfQuery(SweepSettings settings) {
+        return note(QUERY).equals(settings.queryHash());
+    }
+
+    private String note(String name) {
+        return file.notes().pairs().getOrDefault(name, "");
     }
 
     private static String folder(SweepSettings settings) {
@@ -113,7 +151,7 @@ record ErasureOrder(FileInfo file) {
     }
 
     String target() {
-        return file.notes().pairs().getOrDefault(TARGET, "");
+        return note(TARGET);
     }
 
     /** A target without its closing slash stands for the key and for the folder of that name. */

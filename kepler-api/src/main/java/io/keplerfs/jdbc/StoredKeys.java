@@ -36,6 +36,7 @@ import java.util.function.Predicate;
  * <pre>
  * STATE_KEY/ledger/HASH_OF_THE_QUERY/HASH_OF_THE_PIECE
  * STATE_KEY/asked/HASH_OF_THE_PIECE
+ * STATE_KEY/home/HASH_OF_THE_PIECE
  * </pre>
  */
 final class StoredKeys {
@@ -74,13 +75,17 @@ final class StoredKeys {
 
     /** The keys that the present query has returned, and those that a rollback or {@code deleteAfterCommit} has given up. */
     static StoredKeys ledger(SweepSettings settings) {
-        String text = settings.revision() + "\0" + settings.query();
-        return new StoredKeys(settings, "ledger", hash(text) + "/");
+        return new StoredKeys(settings, "ledger", settings.queryHash() + "/");
     }
 
     /** The keys that a download has found only in the trash. */
     static StoredKeys askedFor(SweepSettings settings) {
         return new StoredKeys(settings, "asked", "");
+    }
+
+    /** Has the prefix of the path once this cluster is known to be the one for its files, although none may have arrived. */
+    static StoredKeys home(SweepSettings settings) {
+        return new StoredKeys(settings, "home", "");
     }
 
     static String hash(String text) {

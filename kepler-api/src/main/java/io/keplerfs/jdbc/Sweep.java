@@ -137,7 +137,7 @@ final class Sweep {
                 Optional<String> doubt = obstacle.or(() -> isTrusted ? Optional.empty() : doubtAbout(keys));
                 doubt.ifPresent(tally::stopBecause);
                 if (doubt.isEmpty()) {
-                    erasures.forEach(erasure -> erasure.carryOut(keys, orders));
+                    erasures.forEach(erasure -> erasure.carryOut(keys, erasures));
                 }
                 if (doubt.isEmpty() && kind.isWholeSweep()) {
                     trashUnused(keys, seen);
@@ -250,8 +250,10 @@ final class Sweep {
         List<ErasureOrder> later = new ArrayList<>(ErasureOrder.all(settings));
         later.removeIf(order -> !order.isCommitted() || beforeReading.stream().anyMatch(order::isSameCommit));
         for (FileInfo entry : restored) {
-            if (later.stream().anyMatch(order -> order.names(entry.key()))) {
-                ErasureOrder.store(settings, entry.key(), clock.now()).commit(settings, Duration.ZERO);
+            for (ErasureOrder order : later) {
+                if (order.names(entry.key())) {
+                    order.repeatFor(settings, entry.key(), clock.now());
+                }
             }
         }
     }
@@ -272,7 +274,7 @@ final class Sweep {
 
     /** Such a file is no reason for doubt, or the erasure of the largest owner would hold itself back. */
     private boolean isAwaited(FileInfo file) {
-        return erasures.stream().anyMatch(erasure -> erasure.awaits(file.key()));
+        return erasures.stream().anyMatch(erasure -> erasure.awaits(file));
     }
 
     private boolean isKnown(FileInfo file, KeysInUse seen) {

@@ -175,14 +175,15 @@ public final class SweepReport {
         return keysOf(Count.HELD);
     }
 
-    /** How many erasures are not complete. Each waits for the commit of its transaction, for its turn, for a young file, or for a hold. */
+    /** How many erasures are not complete. Each waits for the commit of its transaction, for its turn, for its files' time in the trash, or for a hold. */
     public long openErasures() {
         return count(Count.OPEN_ERASURES);
     }
 
     /**
-     * The keys and folders of the open erasures whose commit nobody has noted, as after a crash, and which have files without a row. Such an
-     * erasure deletes nothing. {@linkplain UploadSweeper#erase Repeat it} if it is still wanted.
+     * The keys and folders of the open erasures that delete nothing, although they have files without a row. Nobody has noted their commit,
+     * as after a crash, or they were ordered under another query, or before a restore. {@linkplain UploadSweeper#erase Repeat} those that are
+     * still wanted.
      */
     public List<String> unconfirmedErasures() {
         return keysOf(Count.UNCONFIRMED_ERASURES);

@@ -47,6 +47,7 @@ final class SweepSchedule {
     private final OpenErasures erasures;
     private final Queue<String> misses = new ArrayBlockingQueue<>(MOST_MISSES);
     private final Semaphore waitingDownloads = new Semaphore(MOST_WAITING_DOWNLOADS);
+    private volatile boolean isKnownAsHome;
     private volatile Optional<SweepReport> last = Optional.empty();
 
     /** This instance wants readings until one has begun after this time. */
@@ -87,18 +88,34 @@ final class SweepSchedule {
         return erasures.order(keyOrFolder);
     }
 
-    /** See {@link SweptPath.Listener#lacksAllFiles}. A table that a migration has yet to create has no rows. */
-    boolean lacksAllFiles() throws KeplerException, InterruptedException {
+    /** See {@link SweptPath.Listener#isHome}. */
+    boolean isHome() throws KeplerException {
         UploadTrash places = new UploadTrash(settings.cluster(), settings.path(), (action, key, cause) -> {});
         try {
-            if (places.hasFile(settings.path()) || StoredKeys.ledger(settings).exists()) {
-                return false;
-            }
-            // Another instance may have stored the first file meanwhile.
-            return !KeysInUse.read(settings.keys(), settings.path()::covers).isEmpty()
-                    && !places.hasFile(settings.path());
+            return places.hasFile(settings.path())
+                    || StoredKeys.ledger(settings).exists()
+                    || StoredKeys.home(settings).exists();
         } catch (ForbiddenException cannotSweep) {
-            return false; // Its health says so, and it may still be allowed to serve the files.
+            return true; // Its health says so, and it may still be allowed to serve the files.
+        }
+    }
+
+    /** See {@link SweptPath.Listener#markAsHome}. */
+    void markAsHome() throws KeplerException {
+        if (!isKnownAsHome && !isHome()) {
+            UploadTrash.prepare(settings.cluster(), settings.path());
+            StoredKeys.home(settings).add(KeysInUse.of(List.of(settings.path().prefix())));
+        }
+        isKnownAsHome = true;
+    }
+
+    /** See {@link SweptPath.Listener#lacksAllFiles}. A table that a migration has yet to create has no rows. */
+    boolean lacksAllFiles() throws KeplerException, InterruptedException {
+        try {
+            // Another instance may store the first file during the reading.
+            return !isHome()
+                    && !KeysInUse.read(settings.keys(), settings.path()::covers).isEmpty()
+                    && !isHome();
         } catch (KeplerException | InterruptedException failure) {
             throw failure;
         } catch (Exception failure) {
@@ -328,7 +345,7 @@ final class SweepSchedule {
             log.log(
                     Level.WARNING,
                     report.unconfirmedErasures().size() + " erasures in " + path
-                            + " delete nothing, because nobody has noted their commit."
+                            + " delete nothing, because nobody has noted their commit, or the query has changed, or the bucket was restored."
                             + " Repeat those that are wanted, as docs/java/uploads.md shows. The first are "
                             + firstOf(report.unconfirmedErasures()));
         }

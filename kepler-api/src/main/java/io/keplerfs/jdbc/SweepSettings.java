@@ -52,6 +52,11 @@ record SweepSettings(
         return new SweepSettings(cluster, path, keys, query, revision, after, keep, value);
     }
 
+    /** Names the text of the query and its revision. */
+    String queryHash() {
+        return StoredKeys.hash(revision + "\0" + query);
+    }
+
     private static void requireInRange(String name, Duration time, String purpose) {
         if (time.compareTo(SHORTEST) < 0 || time.compareTo(LONGEST) > 0) {
             throw new IllegalArgumentException(

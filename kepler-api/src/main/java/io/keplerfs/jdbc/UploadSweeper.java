@@ -194,6 +194,16 @@ public final class UploadSweeper implements AutoCloseable {
         }
 
         @Override
+        public boolean isHome() throws KeplerException {
+            return schedule.isHome();
+        }
+
+        @Override
+        public void markAsHome() throws KeplerException {
+            schedule.markAsHome();
+        }
+
+        @Override
         public boolean lacksAllFiles() throws KeplerException, InterruptedException {
             return schedule.lacksAllFiles();
         }
@@ -290,8 +300,8 @@ public final class UploadSweeper implements AutoCloseable {
      * stored first, so a later sweep completes it after a failure or a crash. It spares what is written after the call, and waits while a
      * sweep would doubt the keys. It also works without {@link #start}.
      *
-     * <p>A file that is younger than {@link #withAfter after} may still get its row. It moves to the trash now, and a started sweeper or a
-     * later sweep erases it once it has been there for {@code after}.
+     * <p>A transaction that is still open may give a file a row. So each file moves to the trash now, and a started sweeper or a later sweep
+     * with the same query erases it once it has been there for {@link #withAfter after}.
      *
      * @param keyOrFolder a key, or a folder such as {@code documents/42/}, whose closing slash may be left out
      * @return what has happened. The erasure is complete if there is no {@linkplain SweepReport#problem() problem} and no {@linkplain

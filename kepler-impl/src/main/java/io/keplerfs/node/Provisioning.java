@@ -71,6 +71,7 @@ public final class Provisioning implements AutoCloseable {
     private volatile String lastFailure = "";
     private volatile Supplier<Optional<String>> restore = Optional::empty;
     private volatile Supplier<Optional<String>> further = Optional::empty;
+    private volatile Supplier<Optional<String>> knownLoss = Optional::empty;
 
     /** Creates nothing while there is a reason, because an empty bucket would hide that its files are still to be restored. */
     void waitWhile(Supplier<Optional<String>> reason) {
@@ -78,8 +79,14 @@ public final class Provisioning implements AutoCloseable {
     }
 
     /** Lets {@link #obstacle} also name what else the application lacks, once everything is created. */
-    public void alsoReport(Supplier<Optional<String>> obstacle) {
+    public void alsoReport(Supplier<Optional<String>> obstacle, Supplier<Optional<String>> loss) {
         further = obstacle;
+        knownLoss = loss;
+    }
+
+    /** Says that this cluster lacks the files of the application. Unlike other obstacles, that does not end when a majority returns. */
+    public Optional<String> knownLoss() {
+        return knownLoss.get();
     }
 
     public void addBuckets(KeplerCluster cluster, List<String> names) {

@@ -46,7 +46,10 @@ record HealthReport(String status, Map<String, Object> details) {
         Optional<String> obstacle = NodeAdmin.find(node)
                 .map(NodeAdmin::rolloutObstacle)
                 .orElseGet(() -> health.ready() ? Optional.empty() : Optional.of(health.reason()));
-        if (!health.ready()) {
+        Optional<String> loss = buckets.knownLoss();
+        if (health.live() && loss.isPresent()) {
+            return of(OUT_OF_SERVICE, loss.get(), details);
+        } else if (!health.ready()) {
             return of(!health.live() ? DOWN : obstacle.isEmpty() ? UP : OUT_OF_SERVICE, health.reason(), details);
         }
         return obstacle.map(work -> of(

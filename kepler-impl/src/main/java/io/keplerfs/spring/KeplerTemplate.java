@@ -28,6 +28,8 @@ import java.util.Locale;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
@@ -245,10 +247,18 @@ public class KeplerTemplate {
 
     /** One upload or one entry of the ledger would make an empty cluster look like the one that has the files of the rows. */
     private void requireRightCluster(String bucket, String key) throws KeplerException {
-        Optional<SweptPath.Verdict> verdict = SweptPath.verdictOn(cluster, bucket, key);
-        if (verdict.flatMap(SweptPath.Verdict::obstacle).isPresent()) {
-            var unused = HealthReport.within(
-                    GetOptions.defaults().timeout(), verdict.get().decided(), false);
+        requireRightCluster(bucket, key, verdict -> verdict.renew(/* isMiss= */ false));
+    }
+
+    private void requireRightCluster(
+            String bucket, String key, Function<SweptPath.Verdict, CompletableFuture<Boolean>> check)
+            throws KeplerException {
+        Optional<SweptPath.Verdict> verdict =
+                SweptPath.verdictOn(cluster, bucket, key).filter(one -> !one.isFinal());
+        if (verdict.isPresent()) {
+            Duration wait =
+                    verdict.get().obstacle().isPresent() ? GetOptions.defaults().timeout() : SweptPath.Verdict.PATIENCE;
+            var unused = HealthReport.within(wait, check.apply(verdict.get()), false);
         }
         Optional<String> obstacle = verdict.flatMap(SweptPath.Verdict::obstacle);
         if (obstacle.isPresent()) {
@@ -269,9 +279,21 @@ public class KeplerTemplate {
      * the client mode. See {@link AccessKeys#signUpload}.
      */
     public URI signUpload(String bucket, String key, long maxBytes, Duration lifetime) throws KeplerException {
-        requireRightCluster(bucket, key);
-        SweptPath.find(cluster, bucket, key).ifPresent(SweptPath.Listener::requestReading);
-        return ClusterAdmin.of(cluster).accessKeys().signUpload(bucket, key, maxBytes, lifetime);
+        // The row of this upload may be committed already, and a new check would take it for a loss.
+        requireRightCluster(bucket, key, SweptPath.Verdict::decided);
+        URI link = ClusterAdmin.of(cluster).accessKeys().signUpload(bucket, key, maxBytes, lifetime);
+        SweptPath.find(cluster, bucket, key).ifPresent(KeplerTemplate::expectUpload);
+        return link;
+    }
+
+    /** The browser may never send the file. The link works without the mark, so a failure is only logged. */
+    private static void expectUpload(SweptPath.Listener sweeper) {
+        sweeper.requestReading();
+        try {
+            sweeper.markAsHome();
+        } catch (KeplerException failure) {
+            log.warn("the cluster could not note that it expects the first upload of a path: {}", failure.toString());
+        }
     }
 
     /**
@@ -312,7 +334,7 @@ public class KeplerTemplate {
         try {
             return bucket.snapshot(key, options);
         } catch (NotFoundException missing) {
-            requireRightCluster(bucket.name(), key);
+            requireRightCluster(bucket.name(), key, verdict -> verdict.renew(/* isMiss= */ true));
             if (!comesBack(bucket, key, options.timeout())) {
                 throw missing;
             }

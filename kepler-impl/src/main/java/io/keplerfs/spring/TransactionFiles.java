@@ -22,7 +22,7 @@ final class TransactionFiles implements TransactionSynchronization {
     /** Each learns whether its transaction has committed. */
     private final List<Consumer<Boolean>> erasures = new ArrayList<>();
 
-    private final Map<Object, Integer> erasuresBeforeSavepoint = new IdentityHashMap<>();
+    private final IdentityHashMap<Object, Integer> erasuresBeforeSavepoint = new IdentityHashMap<>();
     private final BiConsumer<SweptPath.Listener, List<String>> addToLedger;
 
     private TransactionFiles(BiConsumer<SweptPath.Listener, List<String>> addToLedger) {

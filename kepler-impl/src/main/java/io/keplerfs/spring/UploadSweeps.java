@@ -118,21 +118,31 @@ final class UploadSweeps implements SmartLifecycle, AutoCloseable {
 
     /** Until the check has passed, the application is not ready, and its node denies no file of the path. */
     private void begin(LossCheck check, UploadPath path) {
-        SweptPath.Listener sweeper = SweptPath.find(clusters.getObject(), path.bucket(), path.prefix())
-                .orElseThrow();
-        Thread thread = new IsolatedThreads().newThread("kepler-sweep", check.begin(sweeper));
+        List<SweptPath.Listener> all =
+                entries.values().stream().map(entry -> sweeperOf(entry.path())).toList();
+        Thread thread = new IsolatedThreads().newThread("kepler-sweep", check.begin(sweeperOf(path), all));
         endings.add(thread::interrupt);
         KeplerNode node = beans.getBeanProvider(KeplerNode.class).getIfUnique();
         if (node != null) {
             endings.add(Provisioning.expectFiles(node.cluster(), path, check));
         }
         Provisioning buckets = beans.getBean(Provisioning.class);
-        buckets.alsoReport(() ->
-                checks.values().stream().flatMap(one -> one.obstacle().stream()).findFirst());
+        buckets.alsoReport(
+                () -> checks.values().stream()
+                        .flatMap(one -> one.obstacle().stream())
+                        .findFirst(),
+                () -> checks.values().stream()
+                        .flatMap(one -> one.knownLoss().stream())
+                        .findFirst());
         thread.start();
         if (node == null || node.health().ready()) {
             var unused = HealthReport.within(BRIEF_WAIT, check.decided(), false);
         }
+    }
+
+    private SweptPath.Listener sweeperOf(UploadPath path) {
+        return SweptPath.find(clusters.getObject(), path.bucket(), path.prefix())
+                .orElseThrow();
     }
 
     @Override

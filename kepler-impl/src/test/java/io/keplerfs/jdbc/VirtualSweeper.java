@@ -67,6 +67,10 @@ public final class VirtualSweeper {
 
     public SweepReport erase(String keyOrFolder) throws KeplerException, InterruptedException {
         orderErasure(keyOrFolder).end(/* isCommit= */ true);
+        return carryOutErasures();
+    }
+
+    public SweepReport carryOutErasures() throws KeplerException, InterruptedException {
         return schedule.sweepNow(Sweep.Kind.ERASURE);
     }
 

@@ -10,6 +10,7 @@ import io.keplerfs.node.Provisioning;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
+import java.util.Optional;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -67,6 +68,13 @@ class DisksPropertyTest {
                             .statusCode())
                     .isEqualTo(200);
             assertThat(node.admin().rolloutObstacle()).isEmpty();
+
+            Provisioning undecided = new Provisioning();
+            undecided.alsoReport(() -> Optional.of("not known yet"), Optional::empty);
+            assertThat(HealthReport.readiness(node, undecided).status()).isEqualTo(HealthReport.UP);
+            Provisioning empty = new Provisioning();
+            empty.alsoReport(() -> Optional.of("no files"), () -> Optional.of("no files"));
+            assertThat(HealthReport.readiness(node, empty).status()).isEqualTo(HealthReport.OUT_OF_SERVICE);
 
             node.admin().announceStop();
 

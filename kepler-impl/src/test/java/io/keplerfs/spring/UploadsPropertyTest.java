@@ -13,8 +13,10 @@ import io.keplerfs.KeplerCluster;
 import io.keplerfs.KeplerNode;
 import io.keplerfs.NotFoundException;
 import io.keplerfs.UnavailableException;
+import io.keplerfs.inner.SweptPath;
 import io.keplerfs.jdbc.SweepReport;
 import io.keplerfs.jdbc.UploadSweeper;
+import io.keplerfs.node.Provisioning;
 import io.keplerfs.spring.sweeps.SweepMeters;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import java.io.ByteArrayInputStream;
@@ -149,6 +151,87 @@ class UploadsPropertyTest {
             await().until(() -> health(context).getStatus().equals(Status.UP));
             assertThat(files.exists("documents/b")).isFalse();
         });
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void aClusterThatHasStartedWithoutRowsNoticesThoseOfAnotherCluster(boolean isMiss) {
+        application().run(context -> {
+            KeplerTemplate kepler = context.getBean(KeplerTemplate.class);
+            await().until(() -> health(context).getStatus().equals(Status.UP));
+            sql.update("INSERT INTO document VALUES ('documents/a')");
+
+            ThrowingCallable call =
+                    isMiss ? () -> kepler.bucket("files").get("documents/a") : () -> store(kepler, "documents/");
+
+            assertThatThrownBy(call).hasMessageContaining("accept-loss");
+            assertThat(health(context).getStatus()).isEqualTo(Status.OUT_OF_SERVICE);
+            assertThat(context.getBean(Provisioning.class).knownLoss()).isPresent();
+        });
+    }
+
+    @Test
+    void repeatedMissesReadTheKeysOnce() {
+        sql.execute("CREATE SEQUENCE readings");
+        String next = "SELECT NEXT VALUE FOR readings";
+        application()
+                .withPropertyValues(DOCUMENTS + "keys=SELECT CAST(NEXT VALUE FOR readings AS VARCHAR)")
+                .run(context -> {
+                    Bucket files = context.getBean(KeplerTemplate.class).bucket("files");
+                    await().until(() -> health(context).getStatus().equals(Status.UP));
+                    await().until(() -> context.getBean(UploadSweeper.class)
+                            .lastSweep()
+                            .filter(first -> first.problem().isEmpty())
+                            .isPresent());
+                    long before = sql.queryForObject(next, Long.class);
+
+                    for (int miss = 0; miss < 20; miss++) {
+                        assertThat(files.exists("documents/" + miss)).isFalse();
+                    }
+
+                    assertThat(sql.queryForObject(next, Long.class) - before - 1)
+                            .isEqualTo(1);
+                });
+    }
+
+    @Test
+    void aSignedUploadThatNeverArrivesIsNoLoss() {
+        application().withPropertyValues("kepler.http-port=0").run(context -> {
+            await().until(() -> health(context).getStatus().equals(Status.UP));
+            context.getBean(UploadSweeper.class).sweep();
+            KeplerTemplate kepler = context.getBean(KeplerTemplate.class);
+            sql.update("INSERT INTO document VALUES ('documents/a')");
+
+            kepler.signUpload("files", "documents/a", 10, Duration.ofMinutes(1));
+
+            assertThat(lacksAllFiles(context, "documents/")).isFalse();
+            assertThat(kepler.bucket("files").exists("documents/a")).isFalse();
+        });
+    }
+
+    @Test
+    void aPathWithoutRowsBelongsWhereTheFilesOfAnotherPathAre() {
+        application()
+                .withPropertyValues(
+                        "kepler.uploads.videos.path=files/videos/",
+                        "kepler.uploads.videos.keys=SELECT file_key FROM document")
+                .run(context -> {
+                    KeplerTemplate kepler = context.getBean(KeplerTemplate.class);
+                    await().until(() -> health(context).getStatus().equals(Status.UP));
+                    store(kepler, "documents/");
+                    assertThat(kepler.bucket("files").exists("videos/a")).isFalse();
+
+                    sql.update("INSERT INTO document VALUES ('videos/a')");
+
+                    assertThat(lacksAllFiles(context, "videos/")).isFalse();
+                });
+    }
+
+    /** Asks what the next start would ask. */
+    private static boolean lacksAllFiles(ApplicationContext context, String folder) throws Exception {
+        return SweptPath.find(context.getBean(KeplerCluster.class), "files", folder)
+                .orElseThrow()
+                .lacksAllFiles();
     }
 
     @Test

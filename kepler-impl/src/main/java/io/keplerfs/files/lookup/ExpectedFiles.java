@@ -2,6 +2,7 @@ package io.keplerfs.files.lookup;
 
 import static java.util.concurrent.CompletableFuture.failedFuture;
 
+import com.google.common.collect.Comparators;
 import io.keplerfs.NotFoundException;
 import io.keplerfs.UnavailableException;
 import io.keplerfs.base.async.Deadline;
@@ -9,6 +10,7 @@ import io.keplerfs.base.async.Futures;
 import io.keplerfs.base.async.Loop;
 import io.keplerfs.inner.SweptPath;
 import io.keplerfs.inner.UploadPath;
+import java.time.Duration;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
@@ -36,7 +38,7 @@ public final class ExpectedFiles {
     public <T> CompletableFuture<T> guard(String bucket, String key, Deadline deadline, CompletableFuture<T> read) {
         for (Map.Entry<UploadPath, SweptPath.Verdict> entry : verdicts.entrySet()) {
             SweptPath.Verdict verdict = entry.getValue();
-            if (verdict.obstacle().isPresent() && entry.getKey().covers(bucket, key)) {
+            if (!verdict.isFinal() && entry.getKey().covers(bucket, key)) {
                 return read.exceptionallyCompose(
                         Futures.recover(NotFoundException.class, missing -> judge(missing, verdict, deadline)));
             }
@@ -45,7 +47,9 @@ public final class ExpectedFiles {
     }
 
     private <T> CompletableFuture<T> judge(NotFoundException missing, SweptPath.Verdict verdict, Deadline deadline) {
-        return CompletableFuture.anyOf(verdict.decided(), loop.elapsed(deadline.leftToWait()))
+        Duration left = deadline.leftToWait();
+        Duration wait = verdict.obstacle().isPresent() ? left : Comparators.min(left, SweptPath.Verdict.PATIENCE);
+        return CompletableFuture.anyOf(verdict.renew(/* isMiss= */ true), loop.elapsed(wait))
                 .thenComposeAsync(
                         waited -> failedFuture(verdict.obstacle()
                                 .<Exception>map(UnavailableException::new)

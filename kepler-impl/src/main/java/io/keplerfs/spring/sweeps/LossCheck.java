@@ -4,8 +4,10 @@ import io.keplerfs.KeplerException;
 import io.keplerfs.inner.SweptPath;
 import io.keplerfs.inner.UploadPath;
 import java.time.Duration;
+import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -13,6 +15,8 @@ import org.slf4j.LoggerFactory;
 /**
  * Finds out at the start whether this cluster is the one that has the files of the rows. A forgotten volume, a second cluster and a changed
  * name of the discovery all give an empty cluster, which would say of every file that it does not exist. Thread-safe.
+ *
+ * <p>Two clusters that start with an empty table both pass. So a pass for lack of rows is provisional, and writes and misses renew it.
  */
 public final class LossCheck implements SweptPath.Verdict {
     private static final Duration SHORTEST_PAUSE = Duration.ofMillis(500);
@@ -20,12 +24,25 @@ public final class LossCheck implements SweptPath.Verdict {
     /** While the instance is not ready, its readings take at most this fraction of the time. */
     private static final int REST_PER_READING = 20;
 
+    /** Misses cause readings as seldom as uploads do: a minute apart, and for at most 1 % of the time. */
+    private static final Duration SHORTEST_REST_OF_MISSES = Duration.ofMinutes(1);
+
+    private static final int REST_PER_READING_OF_MISSES = 99;
+
     private static final Logger log = LoggerFactory.getLogger(LossCheck.class);
 
     private final UploadPath path;
     private final String property;
     private final CompletableFuture<Boolean> decided = new CompletableFuture<>();
+    private final Semaphore renewals = new Semaphore(0);
     private volatile Optional<String> obstacle = Optional.empty();
+    private volatile boolean isFinal = true;
+    private volatile long readingNanos;
+
+    // Guarded by this.
+    private CompletableFuture<Boolean> present = decided;
+    private boolean hasMissed;
+    private long missedNanos;
 
     /** @param property accepts the loss */
     public LossCheck(UploadPath path, String property) {
@@ -33,35 +50,97 @@ public final class LossCheck implements SweptPath.Verdict {
         this.property = property;
     }
 
-    /** Until this call, nothing waits for the check. The returned work ends when the check has passed, or its thread is interrupted. */
-    public Runnable begin(SweptPath.Listener sweeper) {
+    /**
+     * Until this call, nothing waits for the check. The returned work ends when the check has passed for good, or its thread is interrupted.
+     *
+     * @param all the sweepers of all paths of the application
+     */
+    public Runnable begin(SweptPath.Listener sweeper, List<SweptPath.Listener> all) {
         obstacle = Optional.of(unknown());
+        isFinal = false;
         return () -> {
             try {
-                while (true) {
-                    long beganNanos = System.nanoTime();
-                    look(sweeper);
+                for (look(sweeper, all); !isFinal; look(sweeper, all)) {
                     if (obstacle.isEmpty()) {
-                        return;
+                        renewals.acquire();
+                    } else {
+                        long restNanos = decided.isDone() ? readingNanos * REST_PER_READING : 0;
+                        TimeUnit.NANOSECONDS.sleep(SHORTEST_PAUSE.toNanos() + restNanos);
                     }
-                    long restNanos = (System.nanoTime() - beganNanos) * REST_PER_READING;
-                    TimeUnit.NANOSECONDS.sleep(SHORTEST_PAUSE.toNanos() + (decided.isDone() ? restNanos : 0));
                 }
             } catch (InterruptedException | IllegalStateException closing) {
                 log.debug("the check of {} has stopped: {}", path, closing.toString());
+            } finally {
+                isFinal = obstacle.isEmpty();
+                endRenewal();
             }
         };
     }
 
-    private void look(SweptPath.Listener sweeper) throws InterruptedException {
+    private void look(SweptPath.Listener sweeper, List<SweptPath.Listener> all) throws InterruptedException {
+        long beganNanos = System.nanoTime();
         try {
-            obstacle = sweeper.lacksAllFiles() ? Optional.of(loss()) : Optional.empty();
-            if (decided.complete(true)) {
-                obstacle.ifPresent(log::error);
+            Optional<String> found = sweeper.lacksAllFiles() ? Optional.of(loss()) : Optional.empty();
+            if (!found.equals(obstacle)) {
+                found.ifPresent(log::error);
+            }
+            obstacle = found;
+            if (found.isEmpty() && isAnyHome(all)) {
+                sweeper.markAsHome(); // A new path belongs where the files of the others are.
+                isFinal = true;
             }
         } catch (KeplerException failure) {
-            obstacle = decided.isDone() ? obstacle : Optional.of(unknown() + ": " + failure.getMessage());
+            if (isUnknown()) {
+                obstacle = Optional.of(unknown() + ": " + failure.getMessage());
+            }
         }
+        readingNanos = System.nanoTime() - beganNanos;
+        endRenewal();
+    }
+
+    private static boolean isAnyHome(List<SweptPath.Listener> sweepers) throws KeplerException {
+        for (SweptPath.Listener sweeper : sweepers) {
+            if (sweeper.isHome()) {
+                return true;
+            }
+        }
+        return false;
+    }
+
+    private synchronized void endRenewal() {
+        if (!isUnknown()) {
+            present.complete(true);
+        }
+    }
+
+    private boolean isUnknown() {
+        return obstacle.isPresent() && knownLoss().isEmpty();
+    }
+
+    @Override
+    public synchronized CompletableFuture<Boolean> renew(boolean isMiss) {
+        long now = System.nanoTime();
+        long restNanos = Math.max(SHORTEST_REST_OF_MISSES.toNanos(), readingNanos * REST_PER_READING_OF_MISSES);
+        boolean isTooEarly = isMiss && hasMissed && now - missedNanos < restNanos;
+        if (!isFinal && obstacle.isEmpty() && present.isDone() && !isTooEarly) {
+            if (isMiss) {
+                hasMissed = true;
+                missedNanos = now;
+            }
+            present = new CompletableFuture<>();
+            renewals.release();
+        }
+        return present;
+    }
+
+    @Override
+    public boolean isFinal() {
+        return isFinal;
+    }
+
+    /** The obstacle, unless that only says that the check has yet to end. */
+    public Optional<String> knownLoss() {
+        return obstacle.filter(loss()::equals);
     }
 
     private String unknown() {

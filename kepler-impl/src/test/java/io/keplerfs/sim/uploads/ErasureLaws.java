@@ -1,5 +1,7 @@
 package io.keplerfs.sim.uploads;
 
+import com.google.common.collect.Multiset;
+import com.google.common.collect.TreeMultiset;
 import io.keplerfs.Bucket;
 import io.keplerfs.KeplerCluster;
 import io.keplerfs.KeplerException;
@@ -17,7 +19,7 @@ import java.util.TreeSet;
 final class ErasureLaws {
     private static final String ORDERS = UploadPath.parse(UploadsWorkload.PATH).stateKey() + "/erase/";
 
-    private final Set<String> stored = new TreeSet<>();
+    private final Multiset<String> stored = TreeMultiset.create();
     private final Set<String> erasable = new TreeSet<>();
     private final Set<String> withErasableVersion = new TreeSet<>();
     private final Set<String> due = new TreeSet<>();
@@ -28,6 +30,10 @@ final class ErasureLaws {
         stored.add(key);
         erasable.remove(key);
         due.remove(key);
+    }
+
+    int uploadsOf(String key) {
+        return stored.count(key);
     }
 
     void isCommitted(String folder) {

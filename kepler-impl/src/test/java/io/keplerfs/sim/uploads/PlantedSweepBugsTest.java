@@ -34,6 +34,8 @@ class PlantedSweepBugsTest {
         "erasure-acts-without-its-commit, must not be touched|is gone for good|although the ledger of",
         "erasure-takes-later-uploads, must not be touched|is gone for good|although the ledger of",
         "erasure-ignores-doubt, is gone for good",
+        "erasure-trusts-another-query, must not be touched|is gone for good",
+        "erasure-deletes-on-one-reading, is gone for good",
         "erasure-needs-the-slash, counts as complete",
         "move-outlasts-a-delete, has a copy of the deleted",
         "empty-cluster-begins-a-ledger, an empty cluster passes",

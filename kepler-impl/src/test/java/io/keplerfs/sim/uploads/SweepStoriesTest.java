@@ -6,12 +6,14 @@ import static java.time.Duration.ofSeconds;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import com.google.common.collect.ImmutableList;
 import io.keplerfs.Bucket;
 import io.keplerfs.BucketInfo;
 import io.keplerfs.BucketSettings;
 import io.keplerfs.DeleteOptions;
 import io.keplerfs.Durability;
 import io.keplerfs.FileInfo;
+import io.keplerfs.FileVersion;
 import io.keplerfs.Hold;
 import io.keplerfs.KeplerCluster;
 import io.keplerfs.ListOptions;
@@ -437,10 +439,11 @@ class SweepStoriesTest {
         name("4/needed");
         world.pass(AFTER.plusSeconds(1));
 
-        SweepReport report = call(() -> sweeper.erase("documents/4/"));
+        assertThat(call(() -> sweeper.erase("documents/4/")).erasedKeys()).containsExactly("documents/4/former");
+        assertThat(in(trash)).containsExactly("4/photo", "4/unclaimed");
+        SweepReport report = secondPass();
 
-        assertThat(report.erasedKeys())
-                .containsExactly("documents/4/former", "documents/4/photo", "documents/4/unclaimed");
+        assertThat(report.erasedKeys()).containsExactly("documents/4/photo", "documents/4/unclaimed");
         assertThat(report.openErasures()).isZero();
         assertThat(versionsIn(files)).containsExactly("4/needed", "42/other");
         assertThat(versionsIn(trash)).isEmpty();
@@ -456,6 +459,11 @@ class SweepStoriesTest {
         rows.add("documents/other");
         world.pass(AFTER.plusSeconds(1));
         call(sweeper::sweep);
+    }
+
+    private SweepReport secondPass() {
+        world.pass(AFTER.plusSeconds(1));
+        return call(sweeper::carryOutErasures);
     }
 
     private void end(SweptPath.Erasure order, boolean isCommit) {
@@ -475,8 +483,9 @@ class SweepStoriesTest {
         oldRows("4", "4.png", "4/photo", "42/photo");
         name("other");
 
-        assertThat(call(() -> sweeper.erase("documents/4")).erasedKeys())
-                .containsExactly("documents/4", "documents/4/photo");
+        call(() -> sweeper.erase("documents/4"));
+
+        assertThat(secondPass().erasedKeys()).containsExactly("documents/4", "documents/4/photo");
 
         assertThat(in(files)).containsExactly("4.png", "42/photo", "other");
         assertThat(in(trash)).isEmpty();
@@ -522,6 +531,87 @@ class SweepStoriesTest {
     }
 
     @Test
+    void aSharedFileWhoseSecondRowCommitsAfterTheErasureKeepsAllVersions() {
+        keepVersionsAndHolds();
+        oldRows("4/shared", "4/shared");
+        name("other");
+        call(() -> sweeper.erase("documents/4/"));
+        call(sweeper::sweep);
+
+        name("other", "4/shared");
+
+        assertThat(secondPass().openErasures()).isZero();
+        assertThat(in(files)).containsExactly("4/shared", "other");
+        assertThat(versionsIn(files))
+                .as("two uploads, the move and the return")
+                .filteredOn("4/shared"::equals)
+                .hasSize(4);
+    }
+
+    @Test
+    void aLaterUploadUnderAnErasedKeyDoesNotSaveTheFormerFile() {
+        keepVersionsAndHolds();
+        oldRows("4/avatar");
+        name("other");
+        call(() -> sweeper.erase("documents/4/"));
+        world.pass(ofSeconds(1));
+
+        store("4/avatar");
+        name("other", "4/avatar");
+
+        assertThat(secondPass().openErasures()).isZero();
+        assertThat(call(() -> ImmutableList.copyOf(files.versions().list("documents/4/"))))
+                .extracting(FileVersion::marker)
+                .as("the later upload, and the marker of the move")
+                .containsExactly(false, true);
+        assertThat(in(files)).containsExactly("4/avatar", "other");
+        assertThat(in(trash)).isEmpty();
+    }
+
+    @Test
+    void onlyTheQueryOfAnOrderCarriesItOut() {
+        store("4/invoice");
+        oldRows("4/photo");
+        query += " UNION ALL SELECT file_key FROM invoice";
+        VirtualSweeper newer = newSweeper(PATH);
+        end(call(() -> newer.orderErasure("documents/4/")), /* isCommit= */ true);
+        world.pass(ofSeconds(1));
+        abandon("4/later");
+        name("other");
+
+        call(sweeper::confirm);
+        assertThat(secondPass().unconfirmedErasures()).containsExactly("documents/4/");
+        call(sweeper::confirm);
+        assertThat(in(trash)).containsExactly("4/invoice", "4/photo");
+        name("other", "4/invoice");
+
+        assertThat(call(newer::carryOutErasures).erasedKeys()).containsExactly("documents/4/photo");
+        assertThat(in(files)).containsExactly("4/invoice", "4/later", "other");
+    }
+
+    @Test
+    void anOrderThatIsOlderThanARestoreIsReportedUntilItIsRepeated() {
+        oldRows("4/photo");
+        name("other");
+        end(call(() -> sweeper.orderErasure("documents/4/")), /* isCommit= */ true);
+        call(() -> {
+            files.delete("documents/4/photo");
+            files.delete("documents/other");
+            cluster.deleteBucket("files");
+            world.threads.sleep(ofMinutes(2));
+            return cluster.createBucket("files");
+        });
+        store("4/photo", "other");
+
+        assertThat(secondPass().unconfirmedErasures()).containsExactly("documents/4/");
+
+        call(() -> sweeper.erase("documents/4/"));
+        assertThat(secondPass().openErasures()).isZero();
+        assertThat(in(files)).containsExactly("other");
+        assertThat(in(trash)).isEmpty();
+    }
+
+    @Test
     void aRollbackWithdrawsTheOrder() {
         store("4/of-another-table");
         abandon("4/former");
@@ -550,7 +640,9 @@ class SweepStoriesTest {
         assertThat(in(files)).containsExactly("4/of-another-table", "5/photo", "other");
         assertThat(in(trash)).containsExactly("4/photo");
         world.pass(AFTER.plusSeconds(1));
-        assertThat(call(() -> sweeper.erase("documents/4/")).openErasures()).isZero();
+        assertThat(call(() -> sweeper.erase("documents/4/")).unconfirmedErasures())
+                .isEmpty();
+        assertThat(secondPass().openErasures()).isZero();
         assertThat(in(files)).containsExactly("5/photo", "other");
         assertThat(in(trash)).isEmpty();
     }
@@ -569,6 +661,7 @@ class SweepStoriesTest {
         world.pass(ofSeconds(5));
 
         assertThat(in(files)).containsExactly("other");
+        world.pass(AFTER.plusSeconds(30));
         assertThat(in(trash)).isEmpty();
     }
 
@@ -588,6 +681,7 @@ class SweepStoriesTest {
         world.pass(ofSeconds(5));
 
         assertThat(in(files)).containsExactly("4/later", "other");
+        world.pass(AFTER.plusSeconds(30));
         assertThat(in(trash)).isEmpty();
     }
 
@@ -601,6 +695,8 @@ class SweepStoriesTest {
         assertThat(report.problem().orElseThrow()).contains("no key in use");
         assertThat(report.openErasures()).isEqualTo(1);
         assertThat(in(files)).containsExactly("4/photo", "other");
+        call(sweeper::confirm);
+        world.pass(AFTER.plusSeconds(1));
         assertThat(call(sweeper::confirm).erasedKeys()).containsExactly("documents/4/photo");
     }
 
@@ -609,7 +705,9 @@ class SweepStoriesTest {
         oldRows();
         name();
 
-        assertThat(call(() -> sweeper.erase("documents/other")).erased()).isEqualTo(1);
+        call(() -> sweeper.erase("documents/other"));
+
+        assertThat(secondPass().erased()).isEqualTo(1);
     }
 
     @Test
@@ -624,9 +722,9 @@ class SweepStoriesTest {
             return true;
         });
         assertThat(call(sweeper::sweep).restored()).isEqualTo(1);
-        world.pass(AFTER.plusSeconds(1));
+        call(sweeper::sweep);
 
-        assertThat(call(sweeper::sweep).openErasures()).isZero();
+        assertThat(secondPass().openErasures()).isZero();
 
         assertThat(in(files)).containsExactly("other");
         assertThat(in(trash)).isEmpty();
@@ -637,10 +735,11 @@ class SweepStoriesTest {
         String name = "4/0b9e6f0c-7c55-4b0e-9d0e-0d6c3f6b1a11-ann smith.pdf";
         oldRows(name);
         name("other");
+        call(() -> sweeper.erase("documents/" + name));
         before.put("deleteBatchAsync", () -> {
             throw new UnavailableException("the test has lost a request");
         });
-        assertThat(call(() -> sweeper.erase("documents/" + name)).problem().orElseThrow())
+        assertThat(secondPass().problem().orElseThrow())
                 .contains("0d6c3f6b1a11...): a bulk delete")
                 .doesNotContain("smith");
 

@@ -36,6 +36,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
@@ -81,7 +82,7 @@ public final class UploadsWorkload implements Workload {
     /** In these runs, a query hides the keys of owners only when the sweep can doubt it. */
     private final boolean hasErasures;
 
-    private final Set<String> erasedFolders = new TreeSet<>();
+    private final Map<String, Set<Release>> erasingReleases = new TreeMap<>();
     private final List<String> formerKeysOfOwners = new ArrayList<>();
     private Release release;
     private int numbers;
@@ -367,11 +368,11 @@ public final class UploadsWorkload implements Workload {
     }
 
     /**
-     * The transaction may keep rows that every query returns. It may roll back, and the instance may die just before or after the commit.
+     * The transaction may keep rows that the query of its release returns. It may roll back, and the instance may die just before or after the commit.
      */
     private boolean erase(KeplerCluster cluster, String folder) {
         Request request = new Request(cluster);
-        erasedFolders.add(folder);
+        erasingReleases.computeIfAbsent(folder, first -> new TreeSet<>()).add(request.ofInstance);
         world.threads.sleep(world.upTo(500));
         request.run(kepler -> new TransactionTemplate(new EmptyTransactions()).executeWithoutResult(status -> {
             long began = laws.now();
@@ -383,9 +384,15 @@ public final class UploadsWorkload implements Workload {
                 world.count(request.hasDied ? "crash before an erasure" : "rollback of an erasure");
                 return;
             }
+            // An order of a release without invoices would rightly take them, so then they go.
+            boolean keepsInvoices = world.oneIn(2) && Set.of(Release.COMPLETE).equals(erasingReleases.get(folder));
             List<String> keys = database.keys().stream()
-                    .filter(key -> key.startsWith(folder) && (database.invoices.contains(key) || !world.oneIn(4)))
+                    .filter(key -> key.startsWith(folder)
+                            && (database.invoices.contains(key) ? !keepsInvoices : !world.oneIn(4)))
                     .toList();
+            keys.stream()
+                    .filter(key -> database.owned.contains(key) && world.oneIn(4))
+                    .forEach(this::share);
             deleteRowsOfOwner(request.hasDied ? "erasure and crash" : "erasure", keys);
             request.erasedKeys = keys;
             if (!request.hasDied) {
@@ -393,6 +400,23 @@ public final class UploadsWorkload implements Workload {
             }
         }));
         return true;
+    }
+
+    /** Another transaction has copied the key from a row that is about to go, and commits later. */
+    private void share(String key) {
+        long began = laws.now();
+        long uploads = laws.erasures.uploadsOf(key);
+        if (!laws.isSafeFor(key, after) || laws.erasures.mayTake(key)) {
+            return;
+        }
+        world.loop.after(world.upTo(after.toMillis() * 3 / 4), () -> {
+            if (laws.erasures.uploadsOf(key) == uploads) {
+                formerKeysOfOwners.removeIf(key::equals);
+                laws.erasures.hasReturned(key);
+                laws.isSafeSince(key, began);
+                change("second row of a shared file", () -> database.owned.add(key));
+            }
+        });
     }
 
     void hasReturned(String key) {
@@ -470,6 +494,16 @@ public final class UploadsWorkload implements Workload {
                     laws.erasures.isNoted(erasedKeys);
                 }
             };
+        }
+
+        @Override
+        public boolean isHome() {
+            throw new AssertionError("only a start asks for that");
+        }
+
+        @Override
+        public void markAsHome() {
+            throw new AssertionError("no request signs an upload");
         }
 
         @Override
@@ -592,6 +626,8 @@ public final class UploadsWorkload implements Workload {
             release = Release.COMPLETE;
             checkEnd();
             checkErasures();
+            erasingReleases.clear();
+            checkEnd();
         }
         isSweeping = false;
         for (CompletableFuture<?> call : open) {
@@ -604,7 +640,7 @@ public final class UploadsWorkload implements Workload {
 
     /** Each order ends, at the latest when the application has repeated those that a crash has left unconfirmed. */
     private void checkErasures() {
-        for (String folder : erasedFolders) {
+        for (String folder : erasingReleases.keySet()) {
             laws.erasures.isCommitted(folder);
             insist(cluster -> {
                 sweepers.get(0)
@@ -628,7 +664,7 @@ public final class UploadsWorkload implements Workload {
         for (int rounds = 0; rounds < 24; rounds++) {
             world.pass(keep.dividedBy(4));
             insist(laws::look);
-            left = insist(laws::unused).stream()
+            left = unused().stream()
                     .filter(key -> ledgers.mustHave(release, key))
                     .toList();
             if (left.isEmpty() || sweepers.get(0).doubtsItsKeys()) {
@@ -638,6 +674,18 @@ public final class UploadsWorkload implements Workload {
         laws.require(false, "files of the ledger stay: " + left);
     }
 
+    /** An open order of another release keeps the later uploads of its folder in the bucket, until the application repeats it. */
+    private Set<String> unused() {
+        Set<String> left = insist(laws::unused);
+        List<String> orders = insist(ErasureLaws::openOrders);
+        erasingReleases.forEach((folder, releases) -> {
+            if (!releases.equals(Set.of(release))) {
+                left.removeIf(key -> key.startsWith(folder) && orders.stream().anyMatch(key::startsWith));
+            }
+        });
+        return left;
+    }
+
     /** The query has all tables now, and an operator confirms when the sweep asks for that. */
     private void checkEnd() {
         Duration round = keep.dividedBy(4);
@@ -645,7 +693,7 @@ public final class UploadsWorkload implements Workload {
         for (int rounds = 0; rounds < 24; rounds++) {
             world.pass(round);
             insist(laws::look);
-            left = insist(laws::unused);
+            left = unused();
             if (left.isEmpty()) {
                 break;
             }
