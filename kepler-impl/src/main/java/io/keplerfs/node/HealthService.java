@@ -291,6 +291,17 @@ record HealthService(
                 .orElse(StartupWait.Reach.UNKNOWN);
     }
 
+    /** A stop of all nodes can cut drains short. A draining member may then have the only replicas of a chunk, so reads wait for it too. */
+    StartupWait.Reach reachAtStart() {
+        StartupWait.Reach ofOwners = reach();
+        boolean lacksDrainingMember = views.ownership()
+                .filter(known -> known.current().members().stream()
+                        .anyMatch(
+                                member -> member.draining() && !answering(known).contains(member.id())))
+                .isPresent();
+        return ofOwners == StartupWait.Reach.ALL && lacksDrainingMember ? StartupWait.Reach.SOME : ofOwners;
+    }
+
     private static String unavailable(double answeringShare) {
         return answeringShare < 1
                 ? ". Until enough owners run again, " + (int) Math.ceil(100 * (1 - answeringShare))

@@ -41,6 +41,11 @@ class PlatformTest {
     }
 
     @Test
+    void startupCodeWaitsForTheInstancesWhoseDrainsAFullStopHasCutShort() {
+        PlatformRun.check(PlatformPlan.draw(202701050003L));
+    }
+
+    @Test
     void aSeedGivesOneRun() {
         PlatformPlan plan = new PlatformPlan(1, Step.of(Scene.BLUE_GREEN, 3));
 
