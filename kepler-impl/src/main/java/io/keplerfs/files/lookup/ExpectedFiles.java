@@ -2,12 +2,12 @@ package io.keplerfs.files.lookup;
 
 import static java.util.concurrent.CompletableFuture.failedFuture;
 
-import com.google.common.collect.Comparators;
 import io.keplerfs.NotFoundException;
 import io.keplerfs.UnavailableException;
 import io.keplerfs.base.async.Deadline;
 import io.keplerfs.base.async.Futures;
 import io.keplerfs.base.async.Loop;
+import io.keplerfs.base.async.Times;
 import io.keplerfs.inner.SweptPath;
 import io.keplerfs.inner.UploadPath;
 import java.time.Duration;
@@ -48,7 +48,7 @@ public final class ExpectedFiles {
 
     private <T> CompletableFuture<T> judge(NotFoundException missing, SweptPath.Verdict verdict, Deadline deadline) {
         Duration left = deadline.leftToWait();
-        Duration wait = verdict.obstacle().isPresent() ? left : Comparators.min(left, SweptPath.Verdict.PATIENCE);
+        Duration wait = verdict.obstacle().isPresent() ? left : Times.min(left, SweptPath.Verdict.PATIENCE);
         return CompletableFuture.anyOf(verdict.renew(/* isMiss= */ true), loop.elapsed(wait))
                 .thenComposeAsync(
                         waited -> failedFuture(verdict.obstacle()
