@@ -134,14 +134,14 @@ class DiscoveryIT {
 
         launch(List.of("empty"));
         order(shops, "start data");
-        // Without a number of expected nodes, it would bootstrap after 30 s.
+        // No timeout lets it bootstrap a cluster.
         for (long end = System.nanoTime() + TimeUnit.SECONDS.toNanos(33);
                 System.nanoTime() - end < 0;
                 Thread.sleep(500)) {
             assertThat(ask(shops, "get 0").get(0)).startsWith(UnavailableException.class.getName());
             assertThat(ask(shops, "health").get(0)).startsWith("unready");
         }
-        assertThat(ask(shops, "health").get(0)).contains("waiting for 2 of 3", "No answer from");
+        assertThat(ask(shops, "health").get(0)).contains("discovery remembers the cluster " + cluster);
         killAll();
 
         launch(NAMES);
