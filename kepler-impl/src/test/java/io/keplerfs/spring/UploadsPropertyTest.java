@@ -13,6 +13,7 @@ import io.keplerfs.KeplerCluster;
 import io.keplerfs.KeplerNode;
 import io.keplerfs.NotFoundException;
 import io.keplerfs.UnavailableException;
+import io.keplerfs.files.EmbeddedCluster;
 import io.keplerfs.inner.SweptPath;
 import io.keplerfs.jdbc.SweepReport;
 import io.keplerfs.jdbc.UploadSweeper;
@@ -142,6 +143,9 @@ class UploadsPropertyTest {
                     .hasMessageContainingAll("volume", "kepler.discovery", "kepler.uploads.documents.accept-loss"));
             assertThatThrownBy(calls.get(0)).isInstanceOf(UnavailableException.class);
             assertThat(files.exists("other/a")).isFalse();
+            KeplerCluster ofRestore =
+                    ((EmbeddedCluster) context.getBean(KeplerNode.class).cluster()).forGateway();
+            assertThat(ofRestore.bucket("files").exists("documents/a")).isFalse();
             await().until(() ->
                     String.valueOf(health(context).getDetails().get("reason")).contains("accept-loss"));
             assertThat(health(context).getStatus()).isEqualTo(Status.OUT_OF_SERVICE);
