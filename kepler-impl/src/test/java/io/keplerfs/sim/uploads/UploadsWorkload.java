@@ -398,6 +398,10 @@ public final class UploadsWorkload implements Workload {
             if (!request.hasDied) {
                 laws.erasures.isCommitted(folder);
             }
+            if (hasDeploys && database.invoices.stream().anyMatch(key -> key.startsWith(folder))) {
+                release = Release.FIRST;
+                world.note("rollback of the release after an erasure", release);
+            }
         }));
         return true;
     }
