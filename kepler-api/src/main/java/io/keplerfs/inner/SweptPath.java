@@ -34,8 +34,18 @@ public final class SweptPath implements AutoCloseable {
         /** Whether rows name keys below the path, although this cluster is not its {@linkplain #isHome home}. It may run the query. */
         boolean lacksAllFiles() throws KeplerException, InterruptedException;
 
+        /** Runs the query, and looks for the files of the first keys that it returns. */
+        FirstRows compareFirstRows() throws KeplerException, InterruptedException;
+
         /** Stores the order to erase the files there that no row names. */
         Erasure orderErasure(String keyOrFolder) throws KeplerException;
+    }
+
+    /** What the first rows say about a cluster that got a file while there was no row. Another cluster may have done the same. */
+    public enum FirstRows {
+        NONE,
+        HAVE_THEIR_FILES,
+        NAME_OTHER_FILES
     }
 
     /** Says whether this cluster is the one that has the files of a path. Thread-safe. */
@@ -90,6 +100,11 @@ public final class SweptPath implements AutoCloseable {
         @Override
         public boolean lacksAllFiles() {
             return false;
+        }
+
+        @Override
+        public FirstRows compareFirstRows() {
+            return FirstRows.NONE;
         }
 
         @Override

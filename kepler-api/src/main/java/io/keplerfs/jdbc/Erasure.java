@@ -5,7 +5,6 @@ import io.keplerfs.DeleteResult;
 import io.keplerfs.Deletion;
 import io.keplerfs.FileInfo;
 import io.keplerfs.FileVersion;
-import io.keplerfs.Hold;
 import io.keplerfs.KeplerException;
 import io.keplerfs.ListOptions;
 import io.keplerfs.VersionPage;
@@ -176,7 +175,7 @@ final class Erasure {
                 }
             } else if (version.marker()) {
                 due.add(version);
-            } else if (isHeld(file)) {
+            } else if (UploadTrash.isHeld(file, now)) {
                 left.add(file.key());
                 held.add(file.key());
             } else if (mayGetRow) {
@@ -246,10 +245,5 @@ final class Erasure {
 
     private boolean isYoung(FileInfo file) {
         return !file.modifiedAt().isBefore(now.minus(settings.after()));
-    }
-
-    private boolean isHeld(FileInfo file) {
-        Hold hold = file.notes().hold();
-        return hold.legal() || hold.until().isAfter(now);
     }
 }

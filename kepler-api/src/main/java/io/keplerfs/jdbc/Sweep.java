@@ -2,7 +2,6 @@ package io.keplerfs.jdbc;
 
 import io.keplerfs.Bucket;
 import io.keplerfs.FileInfo;
-import io.keplerfs.Hold;
 import io.keplerfs.KeplerException;
 import io.keplerfs.ListOptions;
 import io.keplerfs.ListPage;
@@ -363,10 +362,8 @@ final class Sweep {
 
     /** A key that ends with a slash marks a directory, which no row names. */
     private boolean mayGo(FileInfo file) {
-        Hold hold = file.notes().hold();
-        boolean isHeld = hold.legal() || hold.until().isAfter(now);
         return file.modifiedAt().isBefore(unusedBefore)
-                && !isHeld
+                && !UploadTrash.isHeld(file, now)
                 && !file.key().endsWith("/");
     }
 

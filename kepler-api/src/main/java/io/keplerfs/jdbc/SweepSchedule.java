@@ -9,7 +9,6 @@ import io.keplerfs.inner.SweptPath;
 import io.keplerfs.inner.UploadPath;
 import io.keplerfs.text.Escapes;
 import java.lang.System.Logger.Level;
-import java.sql.SQLException;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -47,7 +46,6 @@ final class SweepSchedule {
     private final OpenErasures erasures;
     private final Queue<String> misses = new ArrayBlockingQueue<>(MOST_MISSES);
     private final Semaphore waitingDownloads = new Semaphore(MOST_WAITING_DOWNLOADS);
-    private volatile boolean isKnownAsHome;
     private volatile Optional<SweepReport> last = Optional.empty();
 
     /** This instance wants readings until one has begun after this time. */
@@ -86,44 +84,6 @@ final class SweepSchedule {
     /** The next step finds the order once it is committed. */
     SweptPath.Erasure orderErasure(String keyOrFolder) throws KeplerException {
         return erasures.order(keyOrFolder);
-    }
-
-    /** See {@link SweptPath.Listener#isHome}. */
-    boolean isHome() throws KeplerException {
-        UploadTrash places = new UploadTrash(settings.cluster(), settings.path(), (action, key, cause) -> {});
-        try {
-            return places.hasFile(settings.path())
-                    || StoredKeys.ledger(settings).exists()
-                    || StoredKeys.home(settings).exists();
-        } catch (ForbiddenException cannotSweep) {
-            return true; // Its health says so, and it may still be allowed to serve the files.
-        }
-    }
-
-    /** See {@link SweptPath.Listener#markAsHome}. */
-    void markAsHome() throws KeplerException {
-        if (!isKnownAsHome && !isHome()) {
-            UploadTrash.prepare(settings.cluster(), settings.path());
-            StoredKeys.home(settings).add(KeysInUse.of(List.of(settings.path().prefix())));
-        }
-        isKnownAsHome = true;
-    }
-
-    /** See {@link SweptPath.Listener#lacksAllFiles}. A table that a migration has yet to create has no rows. */
-    boolean lacksAllFiles() throws KeplerException, InterruptedException {
-        try {
-            // Another instance may store the first file during the reading.
-            return !isHome()
-                    && !KeysInUse.read(settings.keys(), settings.path()::covers).isEmpty()
-                    && !isHome();
-        } catch (KeplerException | InterruptedException failure) {
-            throw failure;
-        } catch (Exception failure) {
-            if (failure instanceof SQLException refused && SqlErrors.isMissingTable(refused)) {
-                return false;
-            }
-            throw new UnavailableException(UploadPath.withoutName(String.valueOf(failure.getMessage())), failure);
-        }
     }
 
     /** The reading that follows merges the pieces of such calls. */

@@ -178,6 +178,8 @@ public final class UploadSweeper implements AutoCloseable {
     }
 
     private final class ForTemplates implements SweptPath.Listener {
+        private final PathHome home = new PathHome(settings);
+
         @Override
         public void requestReading() {
             schedule.requestReading();
@@ -195,17 +197,22 @@ public final class UploadSweeper implements AutoCloseable {
 
         @Override
         public boolean isHome() throws KeplerException {
-            return schedule.isHome();
+            return home.isHome();
         }
 
         @Override
         public void markAsHome() throws KeplerException {
-            schedule.markAsHome();
+            home.markAsHome();
         }
 
         @Override
         public boolean lacksAllFiles() throws KeplerException, InterruptedException {
-            return schedule.lacksAllFiles();
+            return home.lacksAllFiles();
+        }
+
+        @Override
+        public SweptPath.FirstRows compareFirstRows() throws KeplerException, InterruptedException {
+            return home.compareFirstRows();
         }
 
         @Override

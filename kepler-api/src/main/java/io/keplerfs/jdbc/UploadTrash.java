@@ -10,6 +10,7 @@ import io.keplerfs.DeleteResult;
 import io.keplerfs.Deletion;
 import io.keplerfs.FileInfo;
 import io.keplerfs.ForbiddenException;
+import io.keplerfs.Hold;
 import io.keplerfs.KeplerCluster;
 import io.keplerfs.KeplerException;
 import io.keplerfs.ListOptions;
@@ -23,6 +24,7 @@ import io.keplerfs.Waiting;
 import io.keplerfs.inner.Trait;
 import io.keplerfs.inner.UploadPath;
 import io.keplerfs.text.S3Notes;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -133,6 +135,12 @@ final class UploadTrash {
         } catch (NotFoundException noBucket) {
             return false;
         }
+    }
+
+    /** Such a file can be neither moved nor erased. */
+    static boolean isHeld(FileInfo file, Instant now) {
+        Hold hold = file.notes().hold();
+        return hold.legal() || hold.until().isAfter(now);
     }
 
     /** Moves listed files to the trash, unless their content or their notes have changed since. */

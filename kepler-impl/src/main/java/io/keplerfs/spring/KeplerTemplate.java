@@ -27,7 +27,6 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Objects;
 import java.util.Optional;
-import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import java.util.regex.Matcher;
@@ -115,7 +114,7 @@ public class KeplerTemplate {
     public FileInfo storeStream(
             Bucket bucket, String prefix, @Nullable String name, @Nullable String contentType, InputStream content) {
         String ending = name == null ? "" : harmlessEnding(name);
-        String key = Objects.requireNonNull(prefix, "prefix") + UUID.randomUUID() + ending;
+        String key = UploadPath.newKey(Objects.requireNonNull(prefix, "prefix"), ending);
         // The UUID makes the key new. With ifAbsent, the put would take up to two more round trips.
         PutOptions options = contentType != null && isInformative(contentType)
                 ? PutOptions.defaults().withContentType(contentType.strip())

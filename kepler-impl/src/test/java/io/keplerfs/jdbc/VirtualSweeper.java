@@ -18,6 +18,7 @@ public final class VirtualSweeper {
     }
 
     private final SweepSchedule schedule;
+    private final PathHome home;
 
     public VirtualSweeper(
             KeplerCluster cluster,
@@ -31,6 +32,7 @@ public final class VirtualSweeper {
         SweepSettings settings = new SweepSettings(cluster, path, keys::forEach, query)
                 .withAfter(after)
                 .withKeep(keep);
+        home = new PathHome(settings);
         schedule = new SweepSchedule(settings, new SweepClock() {
             @Override
             public Instant now() {
@@ -75,7 +77,7 @@ public final class VirtualSweeper {
     }
 
     public boolean lacksAllFiles() throws KeplerException, InterruptedException {
-        return schedule.lacksAllFiles();
+        return home.lacksAllFiles();
     }
 
     public void miss(String key) {

@@ -15,6 +15,7 @@ import io.keplerfs.NotFoundException;
 import io.keplerfs.UnavailableException;
 import io.keplerfs.files.EmbeddedCluster;
 import io.keplerfs.inner.SweptPath;
+import io.keplerfs.inner.UploadPath;
 import io.keplerfs.jdbc.SweepReport;
 import io.keplerfs.jdbc.UploadSweeper;
 import io.keplerfs.node.Provisioning;
@@ -171,6 +172,38 @@ class UploadsPropertyTest {
             assertThatThrownBy(call).hasMessageContaining("accept-loss");
             assertThat(health(context).getStatus()).isEqualTo(Status.OUT_OF_SERVICE);
             assertThat(context.getBean(Provisioning.class).knownLoss()).isPresent();
+        });
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void aClusterThatGotAFileBeforeTheFirstRowNoticesThoseOfAnotherCluster(boolean isMiss) {
+        application().run(context -> {
+            KeplerTemplate kepler = context.getBean(KeplerTemplate.class);
+            await().until(() -> health(context).getStatus().equals(Status.UP));
+            String own = store(kepler, "documents/");
+            store(kepler, "documents/");
+            String ofOtherCluster = UploadPath.newKey("documents/", ".txt");
+            sql.update("INSERT INTO document VALUES (?), (?)", own, ofOtherCluster);
+
+            ThrowingCallable call =
+                    isMiss ? () -> kepler.bucket("files").get(ofOtherCluster) : () -> store(kepler, "documents/");
+
+            await().untilAsserted(() -> assertThatThrownBy(call).hasMessageContaining("kepler.discovery"));
+            assertThat(health(context).getStatus()).isEqualTo(Status.OUT_OF_SERVICE);
+        });
+    }
+
+    @Test
+    void firstRowsWhoseFilesTheApplicationHasYetToWriteAreNoLoss() {
+        application().run(context -> {
+            KeplerTemplate kepler = context.getBean(KeplerTemplate.class);
+            await().until(() -> health(context).getStatus().equals(Status.UP));
+            String expected = "documents/" + UUID.randomUUID();
+            sql.update("INSERT INTO document VALUES (?), (?)", store(kepler, "documents/"), expected);
+
+            assertThat(kepler.bucket("files").exists(expected)).isFalse();
+            assertThat(health(context).getStatus()).isEqualTo(Status.UP);
         });
     }
 

@@ -2,6 +2,7 @@ package io.keplerfs.spring.sweeps;
 
 import io.keplerfs.KeplerException;
 import io.keplerfs.inner.SweptPath;
+import io.keplerfs.inner.SweptPath.FirstRows;
 import io.keplerfs.inner.UploadPath;
 import java.time.Duration;
 import java.util.List;
@@ -17,6 +18,7 @@ import org.slf4j.LoggerFactory;
  * name of the discovery all give an empty cluster, which would say of every file that it does not exist. Thread-safe.
  *
  * <p>Two clusters that start with an empty table both pass. So a pass for lack of rows is provisional, and writes and misses renew it.
+ * Both may also get a file before the first row. So that pass becomes final only when the first rows have their files here.
  */
 public final class LossCheck implements SweptPath.Verdict {
     private static final Duration SHORTEST_PAUSE = Duration.ofMillis(500);
@@ -38,6 +40,13 @@ public final class LossCheck implements SweptPath.Verdict {
     private volatile Optional<String> obstacle = Optional.empty();
     private volatile boolean isFinal = true;
     private volatile long readingNanos;
+    private volatile long lookedNanos;
+
+    /** This cluster has a file, and no row has been seen yet. */
+    private volatile boolean awaitsFirstRows;
+
+    /** Confined to the thread of the check. */
+    private boolean hasPassedWithoutRows;
 
     // Guarded by this.
     private CompletableFuture<Boolean> present = decided;
@@ -80,22 +89,34 @@ public final class LossCheck implements SweptPath.Verdict {
     private void look(SweptPath.Listener sweeper, List<SweptPath.Listener> all) throws InterruptedException {
         long beganNanos = System.nanoTime();
         try {
-            Optional<String> found = sweeper.lacksAllFiles() ? Optional.of(loss()) : Optional.empty();
+            FirstRows rows = judge(sweeper, all);
+            Optional<String> found = rows == FirstRows.NAME_OTHER_FILES ? Optional.of(loss()) : Optional.empty();
             if (!found.equals(obstacle)) {
                 found.ifPresent(log::error);
             }
             obstacle = found;
-            if (found.isEmpty() && isAnyHome(all)) {
-                sweeper.markAsHome(); // A new path belongs where the files of the others are.
-                isFinal = true;
-            }
+            hasPassedWithoutRows |= rows == FirstRows.NONE;
+            isFinal = rows == FirstRows.HAVE_THEIR_FILES;
         } catch (KeplerException failure) {
             if (isUnknown()) {
                 obstacle = Optional.of(unknown() + ": " + failure.getMessage());
             }
         }
-        readingNanos = System.nanoTime() - beganNanos;
+        lookedNanos = System.nanoTime();
+        readingNanos = lookedNanos - beganNanos;
         endRenewal();
+    }
+
+    private FirstRows judge(SweptPath.Listener sweeper, List<SweptPath.Listener> all)
+            throws KeplerException, InterruptedException {
+        if (sweeper.lacksAllFiles()) {
+            return FirstRows.NAME_OTHER_FILES;
+        } else if (!isAnyHome(all)) {
+            return FirstRows.NONE;
+        }
+        sweeper.markAsHome(); // A new path belongs where the files of the others are.
+        awaitsFirstRows = hasPassedWithoutRows;
+        return awaitsFirstRows ? sweeper.compareFirstRows() : FirstRows.HAVE_THEIR_FILES;
     }
 
     private static boolean isAnyHome(List<SweptPath.Listener> sweepers) throws KeplerException {
@@ -121,7 +142,12 @@ public final class LossCheck implements SweptPath.Verdict {
     public synchronized CompletableFuture<Boolean> renew(boolean isMiss) {
         long now = System.nanoTime();
         long restNanos = Math.max(SHORTEST_REST_OF_MISSES.toNanos(), readingNanos * REST_PER_READING_OF_MISSES);
-        boolean isTooEarly = isMiss && hasMissed && now - missedNanos < restNanos;
+        // Once the cluster has a file, a further one hides nothing. So a write neither waits nor keeps the database
+        // busy.
+        boolean isInPassing = !isMiss && awaitsFirstRows;
+        boolean isTooEarly = isInPassing
+                ? now - lookedNanos < readingNanos * REST_PER_READING_OF_MISSES
+                : isMiss && hasMissed && now - missedNanos < restNanos;
         if (!isFinal && obstacle.isEmpty() && present.isDone() && !isTooEarly) {
             if (isMiss) {
                 hasMissed = true;
@@ -130,7 +156,7 @@ public final class LossCheck implements SweptPath.Verdict {
             present = new CompletableFuture<>();
             renewals.release();
         }
-        return present;
+        return isInPassing ? decided : present;
     }
 
     @Override
@@ -149,7 +175,7 @@ public final class LossCheck implements SweptPath.Verdict {
 
     private String loss() {
         return "rows name files in " + path
-                + ", but this cluster has none there. If an earlier instance had them, mount its volume at"
+                + ", but this cluster lacks them. If an earlier instance had them, mount its volume at"
                 + " kepler.data-directory. If other instances have them, give all the same kepler.discovery and kepler.discovery-name."
                 + " If the files are gone, set " + property + "=true";
     }

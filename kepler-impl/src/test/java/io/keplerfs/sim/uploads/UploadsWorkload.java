@@ -516,6 +516,11 @@ public final class UploadsWorkload implements Workload {
         }
 
         @Override
+        public SweptPath.FirstRows compareFirstRows() {
+            throw new AssertionError("only a start asks for that");
+        }
+
+        @Override
         public boolean awaitReturn(String key, Duration timeout) {
             throw new AssertionError("no request downloads through the template");
         }
