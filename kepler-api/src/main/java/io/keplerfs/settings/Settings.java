@@ -129,6 +129,11 @@ public final class Settings {
             .means(
                     "A target with the backup of another cluster. An empty cluster fills its buckets from it, and never writes there");
 
+    public static final Setting<List<String>> RESTORE_WITHOUT = declare(
+                    "restore-without", LIST.checkedBy(Settings::checkRestoreTokens), List.of())
+            .means(
+                    "The tokens that the health of an unfinished restore prints. The restore gives up exactly the files that they stand for");
+
     public static final Setting<Boolean> AUTOPILOT = declare("autopilot", BOOLEAN, null)
             .byDefault("true, but false for a server that does not set disks")
             .means(
@@ -414,6 +419,17 @@ public final class Settings {
 
     private static String checkBackup(String option, String given) {
         return Words.keyword(given).equals(NO_BACKUP) ? NO_BACKUP : Words.named(option, () -> Target.checkName(given));
+    }
+
+    private static List<String> checkRestoreTokens(String option, List<String> given) {
+        List<String> tokens = Words.list(given).stream().map(Words::keyword).toList();
+        for (String token : tokens) {
+            if (!token.matches("[0-9a-f]{16}")) {
+                throw new IllegalArgumentException(option + " has '" + token
+                        + "', but it takes the tokens of 16 hexadecimal digits that health prints during a restore");
+            }
+        }
+        return tokens;
     }
 
     private static String checkZone(String option, String given) {

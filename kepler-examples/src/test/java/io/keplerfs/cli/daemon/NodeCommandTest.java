@@ -33,6 +33,7 @@ class NodeCommandTest {
         "BACKUP_FILE, /no/such.tar",
         "BACKUP, /x",
         "RESTORE_FROM, /backups/x",
+        "RESTORE_WITHOUT, photos/cat.jpg",
         "DISKS, /dev/sda",
         "DISKS, sda",
         "ON_SHUTDOWN, ./clean-up.sh"

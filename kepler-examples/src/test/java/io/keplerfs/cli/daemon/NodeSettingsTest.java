@@ -103,6 +103,7 @@ class NodeSettingsTest {
         environment.put("BACKUP", "none");
         environment.put("BACKUP_BUCKETS", "payroll");
         environment.put("RESTORE_FROM", "offsite");
+        environment.put("RESTORE_WITHOUT", "00c0ffee00c0ffee");
         environment.put("ON_SHUTDOWN", "drain");
         environment.put("DRAIN_TIMEOUT_S", "90");
         environment.put("COMPRESS", "true");
@@ -208,6 +209,7 @@ class NodeSettingsTest {
         assertThat(options.backup()).contains(KeplerOptions.NO_BACKUP);
         assertThat(options.backupBuckets()).containsExactly("payroll");
         assertThat(options.restoreFrom()).contains("offsite");
+        assertThat(options.restoreWithout()).containsExactly("00c0ffee00c0ffee");
         assertThat(options.onShutdown()).contains(OnShutdown.DRAIN);
         assertThat(options.drainTimeout()).contains(Duration.ofSeconds(90));
         assertThat(options.compress()).isTrue();

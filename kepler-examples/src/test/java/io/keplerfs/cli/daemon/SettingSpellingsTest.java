@@ -51,6 +51,7 @@ class SettingSpellingsTest {
             entry("BACKUP", "none"),
             entry("BACKUP_BUCKETS", "docs,photos|docs/ s3://photos"),
             entry("RESTORE_FROM", "Offsite"),
+            entry("RESTORE_WITHOUT", "00c0ffee00c0ffee,1111222233334444"),
             entry("REPLICATION_FACTOR", "5"),
             entry("CHUNK_SIZE_MB", "8|8MB|8 MiB|8m|8192KiB|8388608B"),
             entry("INLINE_LIMIT_BYTES", "65536|65_536|64KiB|64 KiB|65536B"),

@@ -14,6 +14,7 @@ import java.util.function.Supplier;
  *
  * @param backup the target that the buckets are mirrored to, and restored from
  * @param restoreFrom fills an empty cluster that has no backup of its own, and is never written to
+ * @param restoreWithout the tokens of the files that an operator has given up
  * @param clusterName empty without discovery
  * @param secrets thread-safe. They can change while the node runs
  */
@@ -21,12 +22,14 @@ public record BackupPlan(
         List<String> buckets,
         Optional<Target> backup,
         Optional<Target> restoreFrom,
+        List<String> restoreWithout,
         String clusterName,
         Supplier<Keyring> secrets) {
     private static final int TAG_DIGITS = 32;
 
     public BackupPlan {
         buckets = List.copyOf(buckets);
+        restoreWithout = List.copyOf(restoreWithout);
     }
 
     /** Returns one keyed tag of the cluster's name for each secret. So a claim stays valid through each step of a rotation. */

@@ -67,9 +67,6 @@ public final class BackupSetup {
         /** Lets the node serve calls. The record is empty if the cluster has never restored. */
         void open(Optional<RestoreRecord> restore);
 
-        /** Tells that fewer files of the restore are missing. */
-        void update(RestoreRecord restore);
-
         /** Says why the mirrors are not declared. Empty once they are. */
         void lacksMirrors(String reason);
 
@@ -105,9 +102,6 @@ public final class BackupSetup {
     private OptionalLong beginsAtNanos = OptionalLong.empty();
     private String logged = "";
 
-    /** The restore that had ended when this node began to serve. */
-    private Optional<RestoreRecord> ended = Optional.empty();
-
     public BackupSetup(BackupPlan plan, BackupEnvironment environment, Host host) {
         this.plan = plan;
         this.environment = environment;
@@ -117,7 +111,7 @@ public final class BackupSetup {
     }
 
     /**
-     * Returns when the node serves, the mirrors are declared and no file of a restore is missing, or when the node has left its cluster.
+     * Returns when the node serves and the mirrors are declared, or when the node has left its cluster.
      *
      * @param hasServed whether an earlier run on this disk has served calls, so that no restore can be due
      */
@@ -146,9 +140,6 @@ public final class BackupSetup {
                 host.lacksMirrors("the backup has not begun: " + explain(failure));
                 clock.pause(RETRY_AFTER);
             }
-        }
-        if (ended.isPresent()) {
-            new LeftOutFiles(environment, host, ended.get()).awaitReturn();
         }
     }
 
@@ -189,9 +180,6 @@ public final class BackupSetup {
     private boolean tryToOpen(boolean hasServed) throws IOException {
         Stage stage = hasServed ? new Stage(RestoreRecord.read(cluster), true) : stage();
         if (stage.isOpen) {
-            ended = stage.restore;
-            // The log of the node that has restored may be gone, and the health of a gateway refers to the log.
-            ended.ifPresent(own -> own.problems().forEach(problem -> log.info("{}", problem)));
             host.open(stage.restore);
             return true;
         } else if (isLeaseInUse()) {

@@ -1,8 +1,7 @@
 package io.keplerfs.follow.backup;
 
-import io.keplerfs.Bucket;
 import io.keplerfs.KeplerException;
-import io.keplerfs.admin.MirrorCopy;
+import io.keplerfs.follow.backup.WholeRestore.Layer;
 import io.keplerfs.follow.mirror.SiteCopy;
 import io.keplerfs.follow.targets.FollowClock;
 import io.keplerfs.follow.targets.OperatorNeededException;
@@ -16,12 +15,8 @@ import java.io.UncheckedIOException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
-import java.util.concurrent.atomic.AtomicReference;
-import java.util.function.Predicate;
 import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -31,17 +26,7 @@ final class ClusterRestore {
     private static final Duration STORE_EVERY = Duration.ofSeconds(2);
     private static final Duration LOG_EVERY = Duration.ofSeconds(10);
 
-    /** Lets a busy target recover before the files that have failed are tried again. */
-    private static final Duration BETWEEN_PASSES = Duration.ofSeconds(2);
-
     private static final Logger log = LoggerFactory.getLogger(ClusterRestore.class);
-
-    /** What a target adds to a bucket. See {@link RestoreSources#baseOf}. */
-    private enum Layer {
-        ONLY,
-        BASE,
-        OVER_BASE
-    }
 
     private final BackupPlan plan;
     private final BackupEnvironment environment;
@@ -66,11 +51,14 @@ final class ClusterRestore {
     }
 
     void run(Map<String, Target> sources) throws IOException {
+        List<IncompleteRestoreException> incomplete = new ArrayList<>();
         for (String bucket : record.left()) {
             Target source = Optional.ofNullable(sources.get(bucket)).orElseThrow();
             try {
                 logAtNanos = clock.nanoTime();
                 restore(bucket, source);
+            } catch (IncompleteRestoreException gaps) {
+                incomplete.add(gaps);
             } catch (IOException | UncheckedIOException failure) {
                 String problem = Excerpt.ofMessage(String.valueOf(failure.getMessage()));
                 if (!Thread.currentThread().isInterrupted()) {
@@ -81,33 +69,36 @@ final class ClusterRestore {
                         failure);
             }
         }
+        if (!incomplete.isEmpty()) {
+            store(record.withProblem(IncompleteRestoreException.describe(incomplete, plan.restoreWithout())));
+            throw new OperatorNeededException("the restore has not ended: " + record.problem());
+        }
     }
 
     private void restore(String bucket, Target source) throws IOException {
         var unused = environment.findOrCreate(bucket);
         Optional<Target> base = new RestoreSources(plan, environment).baseOf(source, bucket);
-        List<String> gaps = new ArrayList<>();
         if (base.isPresent()) {
-            gaps.addAll(restore(bucket, base.get(), Layer.BASE));
+            restore(bucket, base.get(), Layer.BASE);
         }
-        gaps.addAll(restore(bucket, source, base.isPresent() ? Layer.OVER_BASE : Layer.ONLY));
-        store(record.after(bucket, gaps));
+        restore(bucket, source, base.isPresent() ? Layer.OVER_BASE : Layer.ONLY);
+        store(record.after(bucket));
     }
 
-    /** Returns the gaps, apart from the files that the record keeps. */
-    private List<String> restore(String bucket, Target source, Layer layer) throws IOException {
+    private void restore(String bucket, Target source, Layer layer) throws IOException {
         long beganNanos = clock.nanoTime();
         String subject = subjectOf(bucket, source);
         tell("restoring " + subject);
         try (TargetLink link = environment.links().apply(source);
                 SiteCopy copy = new SiteCopy(
                         environment.cluster(), bucket, environment.sites().open(link, bucket), link)) {
-            RestorePass pass = restoreUntilSteady(copy, bucket, subject, layer);
-            store(record.keeping(bucket, pass.failedKeys()));
-            if (plan.backup().equals(Optional.of(source))) {
+            boolean isOwn = plan.backup().equals(Optional.of(source));
+            RestorePass pass = new WholeRestore(
+                            copy, subject, layer, isOwn, plan.restoreWithout(), record.problem(), this::report)
+                    .run();
+            if (isOwn) {
                 adopt(copy, source, bucket);
             }
-            pass.logGaps(subject);
             log.info(
                     "restored {} in {} ms: {}{}",
                     subject,
@@ -116,46 +107,11 @@ final class ClusterRestore {
                     pass.completeAt()
                             .map(time -> ". The backup is as of " + time)
                             .orElse(""));
-            return pass.gaps(subject, layer == Layer.OVER_BASE);
         }
     }
 
     private static String subjectOf(String bucket, Target source) {
         return "bucket " + bucket + " from " + source.name();
-    }
-
-    /** A file counts as failed only if two passes in a row have not brought it, and the second has brought no other. */
-    private RestorePass restoreUntilSteady(MirrorCopy copy, String bucket, String subject, Layer layer)
-            throws IOException {
-        MirrorCopy.RestoreOptions options =
-                MirrorCopy.RestoreOptions.defaults().withOverwrite(layer == Layer.OVER_BASE);
-        Bucket files = environment.cluster().bucket(bucket);
-        Set<String> failedBefore = Set.of();
-        Predicate<String> mayBeOutdated = key -> layer == Layer.OVER_BASE;
-        while (true) {
-            RestorePass pass = new RestorePass();
-            AtomicReference<String> counted = new AtomicReference<>("0 files");
-            MirrorCopy watched = copy.withProgress(progress -> counted.set(
-                    progress.files() + String.format(Locale.ROOT, " and %.1f MB", progress.movedBytes() / 1e6)));
-            pass.end(watched.restore(options, finding -> {
-                // An earlier attempt has put the newer file of the own backup there.
-                if (layer != Layer.BASE || finding.outcome() != MirrorCopy.Outcome.KEPT) {
-                    pass.add(finding);
-                }
-                report(() -> "restoring " + subject + ": " + counted.get() + " so far");
-            }));
-            pass.forgetFailuresOfPresentFiles(files, mayBeOutdated);
-            Optional<String> wreck = pass.reasonToWait();
-            if (wreck.isPresent()) {
-                throw new OperatorNeededException(wreck.get());
-            } else if (pass.failedKeys().isEmpty()
-                    || (!failedBefore.isEmpty() && pass.failedKeys().containsAll(failedBefore))) {
-                return pass;
-            }
-            failedBefore = pass.failedKeys();
-            mayBeOutdated = mayBeOutdated.and(failedBefore::contains);
-            clock.pauseCall(BETWEEN_PASSES);
-        }
     }
 
     /** The restore has just compared each file, and another cluster may have taken the backup since it began. */

@@ -9,15 +9,11 @@ import io.keplerfs.NotFoundException;
 import io.keplerfs.PutOptions;
 import io.keplerfs.base.wire.Codec;
 import io.keplerfs.follow.feed.SystemBucket;
-import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.TreeMap;
 import java.util.UUID;
 import java.util.stream.Collectors;
-import java.util.stream.Stream;
 
 /**
  * Tells all nodes how far the restore of their cluster has come. It is the file {@code restore/state} of the system bucket, and is written
@@ -31,8 +27,8 @@ import java.util.stream.Stream;
  * @param progress a sentence for the health of all nodes
  * @param problem why the last attempt at the first of those buckets has stopped. Otherwise empty
  * @param replaces the clusters that discovery remembered when the restore began
- * @param kept the files that have failed and are still missing, as bucket and key. The mirror leaves their copies at the target
- * @param gaps sentences on what else the restore may not have brought back
+ * @param kept the files that the restore of an earlier release has left out, as bucket and key. The mirror leaves their copies at the target
+ * @param gaps sentences of an earlier release on what else its restore may not have brought back
  */
 public record RestoreRecord(
         List<String> left, String progress, String problem, List<UUID> replaces, List<String> kept, List<String> gaps) {
@@ -95,32 +91,6 @@ public record RestoreRecord(
                                 .withFencingToken(token));
     }
 
-    /** Returns the sentences for health and the log. */
-    public List<String> problems() {
-        Map<String, List<String>> keys = kept.stream()
-                .sorted()
-                .collect(Collectors.groupingBy(
-                        RestoreRecord::bucketOf,
-                        TreeMap::new,
-                        Collectors.mapping(RestoreRecord::keyOf, Collectors.toList())));
-        Stream<String> leftOut = keys.entrySet().stream()
-                .map(bucket -> "the restore of bucket " + bucket.getKey() + " has left out "
-                        + RestorePass.some(bucket.getValue().size(), bucket.getValue().stream())
-                        + ", and the mirror removes no copy of them");
-        return Stream.concat(leftOut, gaps.stream()).toList();
-    }
-
-    /** Forgets the files that an operator has fetched, or that the application has stored again. */
-    RestoreRecord withoutReturnedFiles(KeplerCluster cluster) throws KeplerException {
-        List<String> missing = new ArrayList<>();
-        for (String file : kept) {
-            if (!cluster.bucket(bucketOf(file)).exists(keyOf(file))) {
-                missing.add(file);
-            }
-        }
-        return new RestoreRecord(left, progress, problem, replaces, missing, gaps);
-    }
-
     private static String bucketOf(String file) {
         return file.substring(0, file.indexOf('/'));
     }
@@ -146,24 +116,8 @@ public record RestoreRecord(
         return problem.isEmpty() ? progress : progress + ". An earlier attempt has stopped: " + problem;
     }
 
-    RestoreRecord keeping(String bucket, Set<String> keys) {
-        Stream<String> added = keys.stream().map(key -> bucket + "/" + key);
+    RestoreRecord after(String bucket) {
         return new RestoreRecord(
-                left,
-                progress,
-                problem,
-                replaces,
-                Stream.concat(kept.stream(), added).distinct().toList(),
-                gaps);
-    }
-
-    RestoreRecord after(String bucket, List<String> itsGaps) {
-        return new RestoreRecord(
-                left.stream().filter(other -> !other.equals(bucket)).toList(),
-                progress,
-                "",
-                replaces,
-                kept,
-                Stream.concat(gaps.stream(), itsGaps.stream()).toList());
+                left.stream().filter(other -> !other.equals(bucket)).toList(), progress, "", replaces, kept, gaps);
     }
 }

@@ -73,6 +73,7 @@ public record BackupSettings(KeplerOptions options, Map<String, Target> targets,
                 covered(),
                 backup,
                 source,
+                options.restoreWithout(),
                 discovery.map(SeedProvider::clusterName).orElse(""),
                 secrets));
     }

@@ -108,17 +108,15 @@ public final class NodeBackup {
 
     /** What health says besides the state of the mirrors. Without the causes, it names no file. */
     public List<String> problems(boolean withCauses) {
-        List<String> problems = Stream.concat(
-                        Stream.of(lackOfMirrors), restore.stream().flatMap(record -> record.problems().stream()))
-                .filter(text -> !text.isEmpty())
-                .toList();
+        List<String> problems =
+                Stream.of(lackOfMirrors).filter(text -> !text.isEmpty()).toList();
         return withCauses || problems.isEmpty()
                 ? problems
                 : List.of("the backup or its restore has a problem, which the log names");
     }
 
     /**
-     * Blocks until the node serves, the mirrors are declared, and the files are back that a restore has left out.
+     * Blocks until the node serves and the mirrors are declared.
      *
      * @return completes when the node has {@linkplain #leaveCluster left its cluster}. Then call this method again
      */
@@ -140,11 +138,6 @@ public final class NodeBackup {
                                 rememberServing(true);
                             }
                         });
-                    }
-
-                    @Override
-                    public void update(RestoreRecord changed) {
-                        during(own, () -> restore = Optional.of(changed));
                     }
 
                     @Override

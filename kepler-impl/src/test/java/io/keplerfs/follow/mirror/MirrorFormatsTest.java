@@ -50,6 +50,7 @@ class MirrorFormatsTest {
                 List.of("photos"),
                 Optional.empty(),
                 Optional.empty(),
+                List.of(),
                 "shop",
                 () -> Keyring.of("made-up-for-this-test"));
         MirrorClaim claim = new MirrorClaim("photos", 1, TwoSites.VERSIONED, MARK, 3, 0, MirrorClaim.Coverage.NONE)

@@ -290,64 +290,6 @@ class BackupSettingTest {
     }
 
     @Test
-    void aFileThatFailsIsNamedAndKeepsItsCopyUntilALaterRestore() {
-        PlatformRun.check(temporary(), run -> {
-            String key = run.traffic.putOne();
-            byte[] content = contentOf(run, key);
-            run.traffic.forget(key);
-            run.offsite().unreadable.add(key);
-
-            recreate(run);
-            assertThat(any(run).askForHealth().reason()).contains("has left out 1 file (" + key + ")");
-
-            run.offsite().unreadable.clear();
-            recreate(run);
-            assertThat(contentOf(run, key)).isEqualTo(content);
-        });
-    }
-
-    @Test
-    void healthForgetsAFileThatWasLeftOutOnceItIsBack() {
-        PlatformRun.check(temporary(), run -> {
-            List<String> keys = List.of(run.traffic.putOne(), run.traffic.putOne());
-            keys.forEach(run.traffic::forget);
-            run.offsite().unreadable.addAll(keys);
-            recreate(run);
-            run.offsite().unreadable.clear();
-
-            done(run, any(run), bucket -> bucket.putAsync(keys.get(0), new byte[1]));
-            run.world.pass(Duration.ofSeconds(50));
-            done(run, any(run), bucket -> bucket.deleteAsync(keys.get(0)));
-            run.world.pass(Duration.ofSeconds(50));
-            assertThat(run.platform.wanted())
-                    .allSatisfy(instance -> assertThat(instance.askForHealth().reason())
-                            .contains("has left out 1 file (" + keys.get(1) + ")"));
-
-            done(run, any(run), bucket -> bucket.putAsync(keys.get(1), new byte[1]));
-            run.world.pass(Duration.ofSeconds(80));
-            assertThat(run.platform.wanted())
-                    .allSatisfy(instance ->
-                            assertThat(instance.askForHealth().reason()).doesNotContain("left out"));
-        });
-    }
-
-    @Test
-    void aFileThatTheTargetWronglyDoesNotFindKeepsItsCopy() {
-        PlatformRun.check(temporary(), run -> {
-            String key = run.traffic.putOne();
-            run.traffic.forget(key);
-            run.offsite().hidden.add(key);
-
-            recreate(run);
-            assertThat(any(run).askForHealth().reason()).contains("1 file (" + key + ")");
-
-            run.offsite().hidden.clear();
-            recreate(run);
-            assertThat(exists(run, any(run), key)).isTrue();
-        });
-    }
-
-    @Test
     void aClusterDoesNotGetReadyIfTheTargetDoesNotFindMostFiles() {
         PlatformRun.check(temporary(), run -> {
             run.traffic.fill(200);
@@ -356,7 +298,7 @@ class BackupSettingTest {
                     () -> run.offsite().requests.stream()
                             .filter(Offsite.Request::isOfFile)
                             .forEach(request -> run.offsite().hidden.add(request.key())));
-            assertThat(reason).contains("files have failed", "the target no longer has it");
+            assertThat(reason).contains("files are not restored", "the target no longer has it");
 
             run.offsite().hidden.clear();
             new BackupScenes(run).awaitRestore();
@@ -372,7 +314,7 @@ class BackupSettingTest {
                     () -> run.offsite()
                             .requests
                             .forEach(request -> run.offsite().unreadable.add(request.key())));
-            assertThat(reason).contains("files have failed", "the copy is archived");
+            assertThat(reason).contains("files are not restored", "the copy is archived");
 
             run.offsite().unreadable.clear();
             new BackupScenes(run).awaitRestore();
@@ -524,24 +466,24 @@ class BackupSettingTest {
                     run.offsite().hiddenInOtherBucket.add(changed);
                 }
                 Instance second = run.platform.startStranger(copy);
+                if (!isOwnCopyReadable) {
+                    run.world.pass(Duration.ofMinutes(3));
+                    assertThat(second.isReady()).isFalse();
+                    assertThat(second.askForHealth().reason()).contains("1 file is not restored (" + changed + ")");
+                    run.offsite().hiddenInOtherBucket.clear();
+                }
                 assertThat(run.world.becomesTrue(second::isReady, Duration.ofMinutes(3)))
                         .as(second::describe)
                         .isTrue();
 
                 assertThat(keys).allMatch(key -> exists(run, second, key));
-                if (isOwnCopyReadable) {
-                    assertThat(BackupSettingTest.<byte[]>done(run, second, bucket -> bucket.getAsync(changed)))
-                            .hasSize(3);
-                } else {
-                    assertThat(second.askForHealth().reason())
-                            .contains("1 file (" + changed + "), which may be outdated");
-                }
+                assertThat(BackupSettingTest.<byte[]>done(run, second, bucket -> bucket.getAsync(changed)))
+                        .hasSize(3);
                 assertThat(run.world.becomesTrue(
                                 () -> second.askForHealth().reason().contains("is following with a lag"),
                                 Duration.ofMinutes(1)))
                         .as(second::describe)
                         .isTrue();
-                assertThat(second.askForHealth().reason()).doesNotContain("doubtful");
                 run.platform.stop(second);
                 run.world.becomesTrue(() -> !second.isUp(), Duration.ofMinutes(1));
             }

@@ -128,7 +128,9 @@ final class Instance extends WholeNode {
 
     @Override
     protected NodeTargets targets() {
-        return run.plan.hasBackup ? InstanceBackup.targetsOf(backupSettings) : NodeTargets.NONE;
+        return run.plan.hasBackup
+                ? InstanceBackup.targetsOf(backupSettings, run.platform.restoreWithout)
+                : NodeTargets.NONE;
     }
 
     @Override

@@ -66,11 +66,12 @@ final class InstanceBackup {
         followers.releasesLeases = true;
     }
 
-    static NodeTargets targetsOf(Settings settings) {
+    static NodeTargets targetsOf(Settings settings, List<String> restoreWithout) {
         BackupPlan plan = new BackupPlan(
                 List.of(World.BUCKET),
                 settings.bucketAtTarget.map(any -> Offsite.TARGET),
                 Optional.of(OF_PRODUCTION).filter(any -> settings.restoresFromProduction),
+                restoreWithout,
                 "shop",
                 () -> new Keyring(settings.secrets));
         return new NodeTargets(

@@ -33,6 +33,9 @@ final class Platform implements VirtualGossip.Routes {
 
     InstanceBackup.Settings backupOfStaging = InstanceBackup.Settings.CLONE;
 
+    /** The setting {@code restore-without} of the instances that start from now on. */
+    List<String> restoreWithout = List.of();
+
     private final PlatformRun run;
     private final Map<String, Instance> byHost = new HashMap<>();
     /** The instances whose disks wait for the next start. */

@@ -1,0 +1,91 @@
+package io.keplerfs.follow.backup;
+
+import io.keplerfs.admin.MirrorCopy;
+import io.keplerfs.admin.MirrorCopy.Finding;
+import io.keplerfs.admin.MirrorCopy.Outcome;
+import io.keplerfs.follow.mirror.SiteCopy;
+import io.keplerfs.text.Excerpt;
+import java.io.IOException;
+import java.util.List;
+import java.util.Locale;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Restores one bucket from one target, and fails unless it has got every file. Only an operator can give files up, with the token that
+ * names them. No answer of a target does that, because a target can also be wrong in saying that it has no such file.
+ *
+ * @param subject names the bucket and the target
+ * @param isOwn whether it is the backup of this cluster, which nobody writes during the restore
+ * @param tokens the setting {@code restore-without}
+ * @param lastProblem why the attempt before has stopped
+ * @param progress runs after each file, on one thread at a time
+ */
+record WholeRestore(
+        SiteCopy copy,
+        String subject,
+        Layer layer,
+        boolean isOwn,
+        List<String> tokens,
+        String lastProblem,
+        Consumer<Supplier<String>> progress) {
+    private static final Logger log = LoggerFactory.getLogger(WholeRestore.class);
+
+    /** What a target adds to a bucket. See {@link RestoreSources#baseOf}. */
+    enum Layer {
+        ONLY,
+        BASE,
+        OVER_BASE
+    }
+
+    /** @throws IncompleteRestoreException if files are lacking that are not given up */
+    RestorePass run() throws IOException {
+        RestorePass pass = pass();
+        if (pass.isWhole()) {
+            return pass;
+        }
+        // With the date of the backup in it, a token that stays in the settings gives up nothing at a later restore.
+        String token = pass.token(subject + (isOwn ? " " + pass.completeAt() : ""));
+        boolean isGivenUp = tokens.contains(token);
+        for (Finding gap : isGivenUp || !lastProblem.contains(token) ? pass.firstGaps() : List.<Finding>of()) {
+            log.warn(
+                    "'{}' of {} is {}: {}",
+                    Excerpt.of(gap.key()),
+                    subject,
+                    isGivenUp ? "given up" : "not restored",
+                    gap.detail());
+        }
+        if (!isGivenUp) {
+            throw new IncompleteRestoreException("in " + subject + ", " + pass.describeGaps(), token);
+        }
+        return pass;
+    }
+
+    private RestorePass pass() throws IOException {
+        RestorePass pass = new RestorePass(!tokens.isEmpty());
+        AtomicReference<String> counted = new AtomicReference<>("0 files");
+        MirrorCopy watched = copy.withProgress(
+                now -> counted.set(now.files() + String.format(Locale.ROOT, " and %.1f MB", now.movedBytes() / 1e6)));
+        MirrorCopy.RestoreOptions options =
+                MirrorCopy.RestoreOptions.defaults().withOverwrite(layer == Layer.OVER_BASE);
+        pass.end(watched.restore(options, finding -> {
+            if (!isOfOtherLayer(finding)) {
+                pass.add(finding);
+            }
+            progress.accept(() -> "restoring " + subject + ": " + counted.get() + " so far");
+        }));
+        return pass;
+    }
+
+    /** An earlier attempt may have put the files of the own backup over the base. And the base has what that backup has not got yet. */
+    private boolean isOfOtherLayer(Finding finding) {
+        return switch (layer) {
+            case ONLY -> false;
+            case BASE -> finding.outcome() == Outcome.KEPT;
+            case OVER_BASE -> finding.ofBackup() && finding.outcome() == Outcome.MISSING;
+        };
+    }
+}
