@@ -31,6 +31,8 @@ public final class Target {
     private static final String KIND = "kind";
     private static final String URL = "url";
     private static final String BUCKET = "bucket";
+    private static final String PREFIX = "prefix";
+    private static final String HISTORY = "history";
     private static final String KEY_ID = "accessKeyId";
     private static final String KEY_SECRET = "secretAccessKey";
     private static final String REGION = "region";
@@ -55,10 +57,10 @@ public final class Target {
         /** Any server with the API of S3. It takes mirrors. */
         S3(
                 List.of(URL, KEY_ID, KEY_SECRET),
-                List.of(BUCKET, REGION, SESSION_TOKEN, STORAGE_CLASS, ENCRYPTION, KMS_KEY_ID)),
+                List.of(BUCKET, PREFIX, HISTORY, REGION, SESSION_TOKEN, STORAGE_CLASS, ENCRYPTION, KMS_KEY_ID)),
 
         /** The HTTP gateways of another KeplerFS cluster. It takes mirrors. */
-        KEPLER(List.of(URL), List.of(BUCKET, KEY_ID, KEY_SECRET)),
+        KEPLER(List.of(URL), List.of(BUCKET, PREFIX, HISTORY, KEY_ID, KEY_SECRET)),
 
         /** A receiver of events. */
         WEBHOOK(List.of(URL, SECRET), List.of(AUTHORIZATION));
@@ -87,6 +89,8 @@ public final class Target {
     private final Map<String, String> fields;
     private final List<URI> urls;
     private final Optional<String> bucket;
+    private final String prefix;
+    private final boolean keepsHistory;
     private final Optional<Long> bytesPerSecond;
     private final Optional<Path> caFile;
     private final List<String> buckets;
@@ -104,6 +108,8 @@ public final class Target {
         this.urls = read(URL, kind == Kind.KEPLER ? TargetText::gateways : TargetText::address)
                 .orElseThrow();
         this.bucket = read(BUCKET, kind == Kind.S3 ? TargetText::s3BucketName : TargetText::bucketName);
+        this.prefix = read(PREFIX, TargetText::prefix).orElse("");
+        this.keepsHistory = read(HISTORY, TargetText::truth).orElse(true);
         this.bytesPerSecond = read(BANDWIDTH, TargetText::bandwidth);
         this.caFile = read(CA_FILE, PathText::setting);
         this.buckets = read(BUCKETS, TargetText::patterns).orElse(List.of("*"));
@@ -175,6 +181,16 @@ public final class Target {
     /** Sets {@link #bucket()}. */
     public Target withBucket(String value) {
         return with(BUCKET, value);
+    }
+
+    /** Sets {@link #prefix()}, such as {@code backups/shop}. */
+    public Target withPrefix(String value) {
+        return with(PREFIX, value);
+    }
+
+    /** Sets {@link #keepsHistory()}. */
+    public Target withHistory(boolean value) {
+        return with(HISTORY, Boolean.toString(value));
     }
 
     /** Sets {@link #region()}. */
@@ -264,6 +280,19 @@ public final class Target {
     /** The bucket there, which takes the mirror of one bucket. Without it, each bucket goes to the one with its own name. */
     public Optional<String> bucket() {
         return bucket;
+    }
+
+    /** The folder in the bucket there that holds all objects of the backup, with a slash at its end. Empty for the whole bucket. */
+    public String prefix() {
+        return prefix;
+    }
+
+    /**
+     * Whether the bucket there must keep versions, which is the default. If not, a delete or an overwrite destroys the copy too, and no
+     * earlier time can be restored.
+     */
+    public boolean keepsHistory() {
+        return keepsHistory;
     }
 
     /** The id of the access key there, as the target was made with it. Empty if there is none. */

@@ -18,6 +18,9 @@ final class TargetText {
     /** With less, a server ends the request before one chunk has arrived. */
     private static final long LEAST_BYTES_PER_SECOND = 10_000;
 
+    /** With the folder of a bucket, it leaves 800 of the 1,024 bytes of a name. */
+    private static final int MAX_PREFIX_LENGTH = 128;
+
     private TargetText() {}
 
     static List<URI> gateways(String text) {
@@ -53,6 +56,27 @@ final class TargetText {
             throw new IllegalArgumentException("'" + Excerpt.of(name) + "'" + BucketAndKey.NO_BUCKET_NAME);
         }
         return name;
+    }
+
+    /** Allows only folders that every server stores and lists under their own names. */
+    static String prefix(String text) {
+        String folder = text.replaceFirst("^/", "").replaceFirst("(?<!/)$", "/");
+        if (folder.length() > MAX_PREFIX_LENGTH
+                || !folder.matches("([A-Za-z0-9][A-Za-z0-9._-]*/)+")
+                || ("/" + folder).matches(".*(/xl\\.meta|__XLDIR__|\\.versions)/.*")) {
+            throw new IllegalArgumentException("'" + Excerpt.of(text)
+                    + "' is no folder such as backups/shop. It may have " + (MAX_PREFIX_LENGTH - 1)
+                    + " letters, digits, '.', '_', '-' or '/', and each part begins with a letter or digit");
+        }
+        return folder;
+    }
+
+    static boolean truth(String text) {
+        return switch (Words.keyword(text)) {
+            case "true" -> true;
+            case "false" -> false;
+            default -> throw new IllegalArgumentException("it must be true or false");
+        };
     }
 
     static long bandwidth(String text) {

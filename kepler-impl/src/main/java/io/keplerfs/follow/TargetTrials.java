@@ -97,7 +97,7 @@ public final class TargetTrials implements MirrorAdmin.Trials, AutoCloseable {
     private Optional<FollowerProblem> withinTimeout(Target target, BucketInfo source, MirrorOptions options) {
         try {
             return atSite(target, source.name(), site -> {
-                MirrorTrial.run(site, source, target.name(), options);
+                MirrorTrial.run(site, source, target, options);
                 return Optional.empty();
             });
         } catch (TimeoutException silent) {

@@ -1,7 +1,7 @@
 package io.keplerfs.base.rules;
 
 /**
- * Names the claim and the index that a mirror keeps at its target. They have no content of a file, and a target without keys must store
+ * Names the claim, the index, the catalog and the leases that a backup keeps at its target. They have no content of a file, and a target without keys must store
  * and read them. So they are the only files that an encrypted bucket takes in the clear.
  */
 public final class MirrorBookkeeping {
@@ -11,9 +11,20 @@ public final class MirrorBookkeeping {
     /** The keys of the index begin with this. */
     public static final String INDEX = ".kepler/index/";
 
+    /** The key of the file that describes the whole cluster. */
+    public static final String CATALOG = ".kepler/cluster";
+
+    /** The keys of the files that say which cluster writes the backup begin with this. */
+    public static final String LEASES = ".kepler/lease/";
+
     private MirrorBookkeeping() {}
 
+    /** A backup may lie in any folder of its bucket. */
     public static boolean includes(String key) {
-        return key.equals(CLAIM) || key.startsWith(INDEX);
+        String path = "/" + key;
+        return path.endsWith("/" + CLAIM)
+                || path.endsWith("/" + CATALOG)
+                || path.contains("/" + INDEX)
+                || path.contains("/" + LEASES);
     }
 }

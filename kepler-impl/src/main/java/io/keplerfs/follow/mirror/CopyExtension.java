@@ -31,10 +31,17 @@ import org.slf4j.LoggerFactory;
  *
  * <p>If the target encrypts the copies itself, the next one must keep the data key of the old one. A join would draw a new key, and store all bytes again.
  *
+ * @param old with its name in the bucket
+ * @param folder of the site
  * @param description of the next copy, with its origin
  */
 record CopyExtension(
-        KeplerCluster cluster, Bucket bucket, Site.Entry old, Site.Description description, Site.Content content) {
+        KeplerCluster cluster,
+        Bucket bucket,
+        String folder,
+        Site.Entry old,
+        Site.Description description,
+        Site.Content content) {
     private static final Logger log = LoggerFactory.getLogger(CopyExtension.class);
 
     Site.Extension write(long sharedBytes) throws IOException {
@@ -101,7 +108,7 @@ record CopyExtension(
 
     /** Unlike an append, a join inherits nothing from the old description. The new bytes are a file of their own until they are joined. */
     private void join(Piece kept, InputStream rest, PutOptions options) throws IOException {
-        String name = tailOf(old.key());
+        String name = tailOf(folder, old.key());
         FileInfo tail = bucket.put(name, rest, PutOptions.defaults());
         try {
             bucket.join(old.key(), List.of(kept, Piece.of(tail)), options);
@@ -111,22 +118,22 @@ record CopyExtension(
             } catch (KeplerException heldOrDown) {
                 log.debug("the target keeps a version of {}", name, heldOrDown);
             }
-            deleteTail(bucket, old.key());
+            deleteTail(bucket, folder, old.key());
         }
     }
 
     /** Makes a tail noncurrent that a crash or a failed delete has left, so that it expires with the old copies. */
-    static void deleteTail(Bucket bucket, String key) {
+    static void deleteTail(Bucket bucket, String folder, String key) {
         try {
-            if (bucket.exists(tailOf(key))) {
-                bucket.delete(tailOf(key));
+            if (bucket.exists(tailOf(folder, key))) {
+                bucket.delete(tailOf(folder, key));
             }
         } catch (KeplerException refusedOrDown) {
-            log.debug("{} stays at the target until its file grows again", tailOf(key), refusedOrDown);
+            log.debug("{} stays at the target until its file grows again", tailOf(folder, key), refusedOrDown);
         }
     }
 
-    private static String tailOf(String key) {
-        return Site.OWN_PREFIX + "tail-" + Hashing.sha256().hashString(key, StandardCharsets.UTF_8);
+    private static String tailOf(String folder, String key) {
+        return folder + Site.OWN_PREFIX + "tail-" + Hashing.sha256().hashString(key, StandardCharsets.UTF_8);
     }
 }

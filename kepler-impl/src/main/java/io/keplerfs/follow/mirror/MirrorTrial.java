@@ -4,6 +4,7 @@ import io.keplerfs.BucketInfo;
 import io.keplerfs.admin.MirrorOptions;
 import io.keplerfs.follow.targets.OperatorNeededException;
 import io.keplerfs.text.Excerpt;
+import io.keplerfs.values.Target;
 import java.io.IOException;
 import java.util.Collections;
 import java.util.List;
@@ -14,17 +15,17 @@ public final class MirrorTrial {
     private MirrorTrial() {}
 
     /** Fails as a {@link Site} does, or with an {@link OperatorNeededException}. */
-    public static void run(Site site, BucketInfo source, String target, MirrorOptions options) throws IOException {
-        requireHistory(site, options);
+    public static void run(Site site, BucketInfo source, Target target, MirrorOptions options) throws IOException {
+        requireHistory(site, target, options);
         // A mirror writes its claim before any file. So in this order, one that begins meanwhile is not taken for a
         // stranger.
         Site.Page first = site.list(Optional.empty());
         Optional<MirrorClaim> claim = SiteCopy.claimAt(site);
         if (claim.isPresent()) {
-            ClaimGuard.requireClaimOf(source, claim.get(), target);
+            ClaimGuard.requireClaimOf(source, claim.get(), target.name());
         } else {
             for (Site.Listed listed : first.files()) {
-                ClaimGuard.requireNoFile(listed, source, target);
+                ClaimGuard.requireNoFile(listed, source, target.name());
             }
         }
         site.tryWriting();
@@ -37,10 +38,11 @@ public final class MirrorTrial {
                         + " could destroy the backup of " + bucket + ". " + advice);
     }
 
-    static void requireHistory(Site site, MirrorOptions options) throws IOException {
-        if (options.deletes() && options.history() && !site.keepsVersions()) {
+    static void requireHistory(Site site, Target target, MirrorOptions options) throws IOException {
+        if (target.keepsHistory() && options.deletes() && options.history() && !site.keepsVersions()) {
             throw new OperatorNeededException(site.whyNoVersions() + ", so a delete would destroy the copy"
-                    + " too. Turn versioning on there, or add the mirror with --no-deletes or --no-history");
+                    + " too. Turn versioning on there. To accept that risk, give the target the field \"history\": false,"
+                    + " or add the mirror with --no-deletes or --no-history");
         }
     }
 

@@ -1,5 +1,6 @@
 package io.keplerfs.follow.mirror;
 
+import com.google.errorprone.annotations.CanIgnoreReturnValue;
 import io.keplerfs.CorruptFileException;
 import io.keplerfs.ForbiddenException;
 import io.keplerfs.InvalidRequestException;
@@ -17,7 +18,7 @@ import java.util.Optional;
 import java.util.function.BooleanSupplier;
 
 /**
- * The bucket at a target that holds the copies of a mirror. Calls block. Thread-safe. The type of a failure says what the caller does
+ * The bucket at a target, or the folder in it, that holds the copies of a mirror. Calls block. Thread-safe. The type of a failure says what the caller does
  * next:
  *
  * <ul>
@@ -86,7 +87,8 @@ public interface Site extends AutoCloseable {
     }
 
     /**
-     * Lists the current files, in byte order of their keys in UTF-8. A page may be empty and still have a next one.
+     * Lists the current files, in byte order of their keys in UTF-8. A page may be empty and still have a next one. It omits
+     * the catalog, the leases and the other sites, and may omit objects of the index. {@link #listBelow} their folders has those.
      *
      * @param next the {@link Page#next} of the page before, or empty for the first page
      */
@@ -185,6 +187,29 @@ public interface Site extends AutoCloseable {
 
     /** Writes one of the mirror's own objects with one request, whatever is in its place. */
     void overwrite(String key, byte[] content) throws IOException;
+
+    /** Reads at most so many bytes of an object that {@link #replace} or {@link #overwrite} has written. Empty if it is missing. */
+    Optional<Stored> read(String key, int maxBytes) throws IOException;
+
+    /**
+     * As {@link #overwrite}, on a condition. A site without conditions ignores it. A repeated request can fail at its own first attempt.
+     *
+     * @param seen the {@link Stored#etag} that the object must have. Empty if there must be none
+     * @return the new etag. Equal bytes may have equal ones
+     */
+    @CanIgnoreReturnValue
+    String replace(String key, byte[] content, Optional<String> seen) throws IOException;
+
+    /** The time by the site's clock, which may count only whole seconds. It may need the permission to write. */
+    Instant now() throws IOException;
+
+    /**
+     * A small object that is no copy.
+     *
+     * @param arrivedAt by the site's clock
+     */
+    @SuppressWarnings("ArrayRecordComponent") // nobody compares two of them
+    record Stored(byte[] bytes, String etag, Instant arrivedAt) {}
 
     /** Deletes a file if it still has this {@link Entry#etag}, as far as the site has conditions. It never removes a kept version. */
     void delete(String key, String seen) throws IOException;

@@ -147,7 +147,7 @@ final class ErrorAnswer extends IOException {
                 .orElse(Duration.ZERO);
     }
 
-    private static Optional<Instant> parseDate(String text) {
+    static Optional<Instant> parseDate(String text) {
         try {
             return Optional.of(DateTimeFormatter.RFC_1123_DATE_TIME.parse(text, Instant::from));
         } catch (DateTimeException noDate) {

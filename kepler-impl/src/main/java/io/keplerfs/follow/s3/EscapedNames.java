@@ -23,7 +23,8 @@ import java.util.regex.Pattern;
  * <p>Of a key that is too long for this, the name has the first 350 bytes, and {@code -<SHA-256 of the key>.long} in place of
  * {@code .hex}. The object {@code .kepler/notes/<SHA-256>} then has the key.
  *
- * <p>A key is too long above 501 bytes.
+ * <p>A key is too long above 501 bytes. In a folder, a name may have only 800 bytes, and a key is too long above 390. These limits are
+ * the same for all folders, so a backup can move from one to another.
  */
 final class EscapedNames {
     static final String PREFIX = ".kepler/keys/";
@@ -34,6 +35,8 @@ final class EscapedNames {
     /** Its name has the 1,024 bytes that S3 allows. */
     static final int MAX_KEY_BYTES = 501;
 
+    private static final int MAX_NAME_BYTES_IN_FOLDER = 800;
+    private static final int MAX_KEY_BYTES_IN_FOLDER = 390;
     private static final String END = ".hex";
     private static final int KEPT_BYTES = 350;
     private static final Pattern HASHED = Pattern.compile(Pattern.quote(PREFIX) + "[0-9a-f/]+-([0-9a-f]{64})\\.long");
@@ -61,14 +64,27 @@ final class EscapedNames {
                 || Splitter.on('/').splitToList(key).stream().anyMatch(SEGMENT.asMatchPredicate());
     }
 
+    static boolean isUnsafe(String key, String folder) {
+        return isUnsafe(key) || (!folder.isEmpty() && key.getBytes(UTF_8).length > MAX_NAME_BYTES_IN_FOLDER);
+    }
+
+    private static int maxKeyBytes(String folder) {
+        return folder.isEmpty() ? MAX_KEY_BYTES : MAX_KEY_BYTES_IN_FOLDER;
+    }
+
     private static boolean hasLongSegment(String key) {
         return Splitter.on('/').splitToList(key).stream()
                 .anyMatch(segment -> segment.getBytes(UTF_8).length > MAX_SEGMENT_BYTES);
     }
 
     static String of(String key) {
+        return of(key, "");
+    }
+
+    /** The name within this folder. */
+    static String of(String key, String folder) {
         byte[] bytes = PercentEncoding.utf8(key);
-        return bytes.length <= MAX_KEY_BYTES
+        return bytes.length <= maxKeyBytes(folder)
                 ? name(bytes)
                 : name(Arrays.copyOf(bytes, KEPT_BYTES))
                         .replace(END, "-" + Hashing.sha256().hashBytes(bytes) + ".long");
@@ -81,9 +97,9 @@ final class EscapedNames {
     }
 
     /** The name after which the keys above this one begin. */
-    static String position(String key) {
+    static String position(String key, String folder) {
         byte[] bytes = key.getBytes(UTF_8);
-        return name(Arrays.copyOf(bytes, Math.min(bytes.length, MAX_KEY_BYTES)));
+        return name(Arrays.copyOf(bytes, Math.min(bytes.length, maxKeyBytes(folder))));
     }
 
     /** The beginning of the escaped names of all keys with this prefix. */
@@ -93,11 +109,11 @@ final class EscapedNames {
     }
 
     /** A prefix that every server accepts, and that all safe keys with this prefix have. Empty if no such key is safe. */
-    static Optional<String> plainPrefixOf(String prefix) {
-        if (!isUnsafe(prefix)) {
+    static Optional<String> plainPrefixOf(String prefix, String folder) {
+        if (!isUnsafe(prefix, folder)) {
             return Optional.of(prefix);
         }
-        return isUnsafe(prefix + "x")
+        return isUnsafe(prefix + "x", folder)
                 ? Optional.empty()
                 : Optional.of(prefix.substring(0, prefix.lastIndexOf('/') + 1));
     }

@@ -29,7 +29,7 @@ final class ProviderNames {
 
     /** Whether a new object needs an escaped name. */
     boolean needsEscape(String key) throws IOException {
-        return EscapedNames.isUnsafe(key)
+        return EscapedNames.isUnsafe(key, sender.folder())
                 || key.startsWith(".well-known/acme-challenge/")
                 || (!isNormalized(key) && normalizes());
     }

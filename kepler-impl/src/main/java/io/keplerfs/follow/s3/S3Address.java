@@ -15,9 +15,10 @@ import java.util.regex.Pattern;
  *
  * @param host as in the header Host
  * @param root the path of the bucket, without a slash at its end
+ * @param folder begins the name of each object. Empty, or with a slash at its end
  * @param region as far as the host tells it
  */
-record S3Address(String scheme, String host, String root, Optional<String> region, boolean isAws) {
+record S3Address(String scheme, String host, String root, String folder, Optional<String> region, boolean isAws) {
     private static final Pattern AWS = Pattern.compile(".*\\.amazonaws\\.com(\\.cn)?");
 
     /** Google Cloud Storage and Cloudflare R2, whose region is {@code auto}. The group is a bucket before the host. */
@@ -46,13 +47,20 @@ record S3Address(String scheme, String host, String root, Optional<String> regio
                 url.getScheme(),
                 (addsToHost ? bucket + "." : "") + name + port,
                 hostHasBucket || addsToHost || pathHasBucket ? path : path + "/" + bucket,
+                "",
                 hasNoRegions ? Optional.of("auto") : region.matches() ? Optional.of(region.group(1)) : Optional.empty(),
                 isAws);
     }
 
-    /** @param name of an object, or empty for the bucket */
+    S3Address inFolder(String value) {
+        return new S3Address(scheme, host, root, value, region, isAws);
+    }
+
+    /** @param name of an object within the folder, or empty for the bucket */
     String path(String name) {
-        return name.isEmpty() && !root.isEmpty() ? root : root + "/" + PercentEncoding.PATH.encode(name);
+        return name.isEmpty() && !root.isEmpty()
+                ? root
+                : root + "/" + PercentEncoding.PATH.encode(name.isEmpty() ? "" : folder + name);
     }
 
     URI uri(String name, String query) {

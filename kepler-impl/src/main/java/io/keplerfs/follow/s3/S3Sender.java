@@ -96,6 +96,11 @@ final class S3Sender {
         return headers;
     }
 
+    /** The sender adds this to the name of each object. The parameters and the answer of a listing have whole names. */
+    String folder() {
+        return address.folder();
+    }
+
     /** What the server has last called itself. A proxy may change that, so only speed may depend on it. */
     String server() {
         return server;

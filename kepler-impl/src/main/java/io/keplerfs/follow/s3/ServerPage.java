@@ -42,6 +42,13 @@ record ServerPage(List<Line> lines, Optional<SiteRequest> next, boolean hasGener
         return request.parameters().containsKey("versions");
     }
 
+    /** As this request for a later page, but for the names above this one. */
+    static SiteRequest after(SiteRequest later, String name) {
+        String parameter =
+                later.parameters().containsKey("marker") ? "marker" : isOfVersions(later) ? KEY_MARKER : "start-after";
+        return fromStart(later).withParameter(parameter, name);
+    }
+
     /** The request for the first page of the same listing. */
     static SiteRequest fromStart(SiteRequest request) {
         SiteRequest first = ListingProgress.without(request);

@@ -194,7 +194,10 @@ final class ServerPages {
 
     /** Whether a name really has the character that otherwise stands for a lost one. */
     private boolean exists(Line line) throws IOException {
-        ObjectHead head = ObjectHead.of(sender, line.name(), line.object().version());
+        ObjectHead head = ObjectHead.of(
+                sender,
+                line.name().substring(sender.folder().length()),
+                line.object().version());
         return head.status() != 404;
     }
 

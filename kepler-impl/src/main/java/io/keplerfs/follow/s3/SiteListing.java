@@ -9,6 +9,7 @@ import io.keplerfs.base.wire.PercentEncoding;
 import io.keplerfs.follow.mirror.Site;
 import io.keplerfs.follow.mirror.Site.Listed;
 import io.keplerfs.follow.mirror.Site.Page;
+import io.keplerfs.follow.mirror.SiteKeys;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -20,7 +21,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Lists a bucket. In one with versions, the current files come from the list of versions too: SeaweedFS 4.18 ends the other list
- * early there. At Google, and for a key that may not list versions, they come from ListObjectsV2. The position of a page is the query for the next one. Thread-safe.
+ * early there. At Google, and for a key that may not list versions, they come from ListObjectsV2. The position of a page is the query for the next one. Callers
+ * give and get names within the folder of the site. Thread-safe.
  */
 final class SiteListing {
     /** Begins a position that is a key. */
@@ -109,15 +111,14 @@ final class SiteListing {
     /** Whether a name begins with this, also that of an old version. */
     boolean hasAny(String prefix) throws IOException {
         // SeaweedFS hides no old versions, and reads the whole folder around the prefix to list them.
-        SiteRequest request = first(listsVersions() && !sender.server().startsWith("SeaweedFS"))
-                .withParameter("prefix", prefix)
+        SiteRequest request = first(listsVersions() && !sender.server().startsWith("SeaweedFS"), prefix)
                 .withParameter("max-keys", "1");
         return !ofCurrent(request, pages::read).lines().isEmpty();
     }
 
     /** Whether an object has this very name, and not only an equivalent one. */
     boolean hasExactly(String name) throws IOException {
-        return read(first(listsVersions()).withParameter("prefix", name), true).files().stream()
+        return read(first(listsVersions(), name), true).files().stream()
                 .anyMatch(file -> file.key().equals(name));
     }
 
@@ -159,17 +160,12 @@ final class SiteListing {
 
     Page below(String prefix, boolean ofVersions, Optional<String> next) throws IOException {
         return read(
-                next.isPresent()
-                        ? requestAt(next.get())
-                        : first(ofVersions || listsVersions()).withParameter("prefix", prefix),
-                !ofVersions);
+                next.isPresent() ? requestAt(next.get()) : first(ofVersions || listsVersions(), prefix), !ofVersions);
     }
 
     /** Lists the current objects of a bucket that no mirror has written, so every name is a key. */
     ServerPage objects(String prefix, Optional<String> next) throws IOException {
-        SiteRequest first = prefix.isEmpty()
-                ? first(listsVersions())
-                : first(listsVersions()).withParameter("prefix", prefix);
+        SiteRequest first = first(listsVersions(), prefix);
         ServerPage page = ofCurrent(next.map(SiteListing::requestAt).orElse(first), this::withoutGaps);
         return new ServerPage(
                 page.lines().stream()
@@ -181,17 +177,17 @@ final class SiteListing {
 
     /** Lists the names that {@link #hasAny} would find. */
     Page names(Optional<String> next) throws IOException {
-        ServerPage page =
-                ofCurrent(next.isPresent() ? requestAt(next.get()) : first(listsVersions()), this::withoutGaps);
-        return withKeys(new Page(
-                page.lines().stream().map(ServerPage.Line::object).toList(),
-                page.next().map(SiteRequest::query)));
+        SiteRequest request = next.isPresent() ? requestAt(next.get()) : first(listsVersions());
+        ServerPage page = ofCurrent(request, this::withoutGaps);
+        return withKeys(inFolder(
+                request, page.lines().stream().map(ServerPage.Line::object).toList(), page.next()));
     }
 
     /** Lists in the order of the keys, as far as the server sorts: it merges plain and escaped names up to where one list ends. */
     Page after(String key) throws IOException {
         Page plain = filled("", key);
-        Page escaped = withKeys(filled(EscapedNames.PREFIX, key.isEmpty() ? "" : EscapedNames.position(key)));
+        Page escaped =
+                withKeys(filled(EscapedNames.PREFIX, key.isEmpty() ? "" : EscapedNames.position(key, sender.folder())));
         Optional<String> end = Stream.of(plain, escaped)
                 .filter(page -> page.next().isPresent())
                 .flatMap(page -> page.files().stream().map(Listed::key).max(BYTE_ORDER).stream())
@@ -205,12 +201,10 @@ final class SiteListing {
 
     /** Returns the first page that has a file, or the last one. With a prefix it has escaped names, and without one the others. */
     private Page filled(String prefix, String after) throws IOException {
-        SiteRequest request = prefix.isEmpty()
-                ? first(listsVersions())
-                : first(listsVersions()).withParameter("prefix", prefix);
+        SiteRequest request = first(listsVersions(), prefix);
         if (!after.isEmpty()) {
             request = request.withParameter(
-                    ServerPage.isOfVersions(request) ? ServerPage.KEY_MARKER : "start-after", after);
+                    ServerPage.isOfVersions(request) ? ServerPage.KEY_MARKER : "start-after", sender.folder() + after);
         }
         while (true) {
             Page page = read(request, true);
@@ -274,9 +268,17 @@ final class SiteListing {
     }
 
     private SiteRequest first(boolean ofVersions) {
-        return (ofVersions ? bucket().withParameter("versions", "") : bucket().withParameter("list-type", "2"))
+        return first(ofVersions, "");
+    }
+
+    private SiteRequest first(boolean ofVersions, String prefix) {
+        SiteRequest request = (ofVersions
+                        ? bucket().withParameter("versions", "")
+                        : bucket().withParameter("list-type", "2"))
                 .withParameter("encoding-type", "url")
                 .withParameter("max-keys", Integer.toString(pageKeys));
+        String whole = sender.folder() + prefix;
+        return whole.isEmpty() ? request : request.withParameter("prefix", whole);
     }
 
     private static SiteRequest requestAt(String query) {
@@ -297,9 +299,8 @@ final class SiteListing {
         ServerPage page = onlyCurrent ? ofCurrent(request, this::withoutGaps) : withoutGaps(request);
         if (page.hasGenerations()) {
             ServerPage whole = GoogleVersions.complete(pages, page);
-            return new Page(
-                    whole.lines().stream().map(ServerPage.Line::object).toList(),
-                    whole.next().map(SiteRequest::query));
+            return inFolder(
+                    request, whole.lines().stream().map(ServerPage.Line::object).toList(), whole.next());
         }
         List<Listed> files = page.lines().stream()
                 .filter(line ->
@@ -310,6 +311,36 @@ final class SiteListing {
                         ? new Listed(object.key(), object.sizeBytes(), Optional.empty(), object.arrivedAt(), false)
                         : object)
                 .toList();
-        return new Page(files, page.next().map(SiteRequest::query));
+        return inFolder(request, files, page.next());
+    }
+
+    /** Takes the folder off the names, and leaves out what is not the site's. A console may have made an object of the folder itself. */
+    private Page inFolder(SiteRequest request, List<Listed> objects, Optional<SiteRequest> next) {
+        String prefix = relative(request.parameters().getOrDefault("prefix", ""));
+        List<Listed> files = objects.stream()
+                .map(object -> new Listed(
+                        relative(object.key()),
+                        object.sizeBytes(),
+                        object.version(),
+                        object.arrivedAt(),
+                        object.marker()))
+                .filter(object -> !object.key().isEmpty() && SiteKeys.isListed(object.key(), prefix))
+                .toList();
+        return new Page(files, next.map(goOn -> skipping(goOn, prefix).query()));
+    }
+
+    /** Empty for a name outside the folder. */
+    private String relative(String name) {
+        return name.startsWith(sender.folder()) ? name.substring(sender.folder().length()) : "";
+    }
+
+    /** Only a server that sorts can go on after a name of the caller's choice. */
+    private SiteRequest skipping(SiteRequest next, String prefix) {
+        ListingProgress progress = ListingProgress.of(next);
+        return SiteKeys.endOfSkipped(relative(progress.reached()), prefix)
+                .filter(end -> !progress.isUnordered())
+                .map(end -> sender.folder() + end)
+                .map(end -> progress.rewoundTo(end).addTo(ServerPage.after(next, end)))
+                .orElse(next);
     }
 }

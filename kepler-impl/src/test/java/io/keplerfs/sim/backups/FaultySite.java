@@ -4,6 +4,7 @@ import io.keplerfs.follow.mirror.Origin;
 import io.keplerfs.follow.mirror.Site;
 import io.keplerfs.work.Retry;
 import java.io.IOException;
+import java.time.Instant;
 import java.util.Optional;
 
 /** Stands between a mirror and its site. Its calls take time, fail before or after they have happened, and may lack conditions. */
@@ -70,6 +71,21 @@ record FaultySite(Site site, boolean hasConditions, Faults faults) implements Si
             site.overwrite(key, content);
             return true;
         });
+    }
+
+    @Override
+    public Optional<Stored> read(String key, int maxBytes) throws IOException {
+        return call(() -> site.read(key, maxBytes));
+    }
+
+    @Override
+    public String replace(String key, byte[] content, Optional<String> seen) throws IOException {
+        return call(() -> site.replace(key, content, hasConditions ? seen : current(key)));
+    }
+
+    @Override
+    public Instant now() throws IOException {
+        return call(site::now);
     }
 
     @Override

@@ -7,6 +7,7 @@ import io.keplerfs.UnavailableException;
 import io.keplerfs.follow.mirror.KeplerSite;
 import io.keplerfs.follow.mirror.Site;
 import io.keplerfs.follow.mirror.SiteKeys;
+import io.keplerfs.follow.mirror.SitePlace;
 import io.keplerfs.sim.whole.SimThreads;
 import io.keplerfs.sim.whole.WholeNode;
 import io.keplerfs.sim.whole.World;
@@ -30,7 +31,8 @@ final class Offsite {
     /** A second, empty bucket there. */
     static final String OTHER_BUCKET = "other";
 
-    private static final Set<String> WRITES = Set.of("put", "putNew", "overwrite", "delete", "redescribe", "extend");
+    private static final Set<String> WRITES =
+            Set.of("put", "putNew", "overwrite", "replace", "delete", "redescribe", "extend");
     private static final int SLOWEST_MILLIS = 60;
 
     /** One request. The key is empty for a listing. */
@@ -61,6 +63,9 @@ final class Offsite {
 
     /** The copies whose writes fail as if the target were down. */
     final Set<String> unwritable = new HashSet<>();
+
+    /** The prefix of the target, for the sites that are opened from now on. */
+    String prefix = "";
 
     boolean isDown;
     boolean refusesKey;
@@ -97,7 +102,12 @@ final class Offsite {
     }
 
     Site open(Instance sender, String bucket) {
-        Site site = new KeplerSite(world.threads.blocking(node.cluster()), bucket);
+        return open(sender, new SitePlace(bucket, ""));
+    }
+
+    Site open(Instance sender, SitePlace place) {
+        String bucket = place.bucket();
+        Site site = new KeplerSite(world.threads.blocking(node.cluster()), bucket, prefix + place.folder());
         return (Site) Proxy.newProxyInstance(
                 Site.class.getClassLoader(), new Class<?>[] {Site.class}, (self, method, arguments) -> {
                     // No key of a KeplerFS target is safe from removing versions, and the warning would hide others.
