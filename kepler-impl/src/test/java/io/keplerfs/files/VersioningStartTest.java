@@ -15,6 +15,7 @@ import io.keplerfs.sim.SimNetwork.Courier;
 import io.keplerfs.values.NodeId;
 import io.keplerfs.values.VersionId;
 import java.time.Duration;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -97,5 +98,23 @@ class VersioningStartTest {
         assertThat(bucket.get("a", late)).isEqualTo(content(2));
         assertThat(cluster.failureOf(cluster.putLater(3, "a", SMALL, fast)))
                 .isInstanceOf(InvalidRequestException.class);
+    }
+
+    @Test
+    void aFastWriteFollowsItsPredecessorThatWasOnItsWayWhenVersioningBegan() {
+        PutOptions fast = PutOptions.defaults().withDurability(Durability.FAST);
+        Set<MessageKind> ofCommit = Set.of(MessageKind.PREPARE, MessageKind.ACCEPT);
+        cluster.network.courier(
+                (from, to, kind) -> from.equals(cluster.node(3).id()) && ofCommit.contains(kind) ? Courier.LOST : 0);
+        cluster.await(cluster.putLater(3, "b", SMALL, fast));
+        cluster.pass(Duration.ofMillis(100));
+        VersionId later =
+                cluster.await(cluster.putLater(3, "b", new byte[1], fast)).version();
+        bucket.set(Versioning.ON);
+        cluster.pass(Duration.ofSeconds(3));
+        cluster.network.courier((from, to, kind) -> 0);
+        cluster.pass(Duration.ofMinutes(5));
+
+        assertThat(bucket.ids("b")).startsWith(later);
     }
 }

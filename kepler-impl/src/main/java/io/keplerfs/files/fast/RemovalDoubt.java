@@ -37,8 +37,17 @@ record RemovalDoubt(
         if (hold.mode() == Hold.Mode.COMPLIANCE && hold.until().toEpochMilli() > date.millis()) {
             return false;
         }
-        long earliestDelivery = mergedMillis.orElse(written.millis());
-        return mayHideDelete || HistoryFormat.intactSince(current) >= HybridClock.stamp(earliestDelivery);
+        long earliestDelivery = HybridClock.stamp(mergedMillis.orElse(written.millis()));
+        return mayHideDelete
+                || (HistoryFormat.intactSince(current) >= earliestDelivery
+                        && !hasOnlyAncestorsSince(earliestDelivery, current));
+    }
+
+    /** Earlier writes of the same writer may have been delivered late. None of them can have added or removed this one. */
+    private boolean hasOnlyAncestorsSince(long time, RegisterValue current) {
+        return written.descendsFrom(current.id())
+                && current.forgottenUpTo() < time
+                && current.ancestors().stream().allMatch(past -> past.time() < time || written.descendsFrom(past.id()));
     }
 
     /** A marker has no content to keep. Only the writer of a fast delete is told that it has lost. */
