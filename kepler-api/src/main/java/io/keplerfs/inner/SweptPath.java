@@ -6,6 +6,7 @@ import java.time.Duration;
 import java.util.Collection;
 import java.util.List;
 import java.util.Optional;
+import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 
@@ -34,14 +35,17 @@ public final class SweptPath implements AutoCloseable {
         /** Whether rows name keys below the path, although this cluster is not its {@linkplain #isHome home}. It may run the query. */
         boolean lacksAllFiles() throws KeplerException, InterruptedException;
 
-        /** Runs the query, and looks for the files of the first keys that it returns. */
+        /** Makes the random part of a key, by which this cluster will know the key as its own. Only the first call does I/O. */
+        UUID newId() throws KeplerException;
+
+        /** Runs the query, and looks for the files of its first keys. Once they were here, the cluster remembers that instead. */
         FirstRows compareFirstRows() throws KeplerException, InterruptedException;
 
         /** Stores the order to erase the files there that no row names. */
         Erasure orderErasure(String keyOrFolder) throws KeplerException;
     }
 
-    /** What the first rows say about a cluster that got a file while there was no row. Another cluster may have done the same. */
+    /** What the first rows say about a cluster that has a file. Another cluster may have got one too while there was no row. */
     public enum FirstRows {
         NONE,
         HAVE_THEIR_FILES,
@@ -57,7 +61,7 @@ public final class SweptPath implements AutoCloseable {
         boolean isFinal();
 
         /**
-         * Repeats a check that has passed for lack of rows, and does not block. The result completes when the present check has ended.
+         * Repeats a check that is not final, and does not block. The result completes when the present check has ended.
          *
          * @param isMiss anybody can cause a miss, so misses seldom repeat the check
          */
@@ -100,6 +104,11 @@ public final class SweptPath implements AutoCloseable {
         @Override
         public boolean lacksAllFiles() {
             return false;
+        }
+
+        @Override
+        public UUID newId() {
+            return UUID.randomUUID();
         }
 
         @Override

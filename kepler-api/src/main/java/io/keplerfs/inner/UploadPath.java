@@ -7,7 +7,6 @@ import io.keplerfs.text.Excerpt;
 import io.keplerfs.text.Words;
 import io.keplerfs.work.Hashes;
 import java.util.HexFormat;
-import java.util.UUID;
 import java.util.regex.Pattern;
 
 /**
@@ -31,13 +30,6 @@ public record UploadPath(String bucket, String prefix) {
     /** Up to 0.1.0-M8, a key of {@code store} ended with a UUID, a hyphen and the name of the upload. */
     private static final Pattern NAME_IN_KEY =
             Pattern.compile("(?s)(\\p{XDigit}{8}(?:-\\p{XDigit}{4}){3}-\\p{XDigit}{12})-.*");
-
-    /** The end of a key that {@link #newKey} has made. */
-    private static final Pattern OF_STORE = Pattern.compile(
-            "\\p{XDigit}{8}-\\p{XDigit}{4}-8\\p{XDigit}{3}-\\p{XDigit}{4}-\\p{XDigit}{12}(\\.\\w+)?\\z");
-
-    private static final long UUID_VERSION_BITS = 0xf000;
-    private static final long CUSTOM_UUID_VERSION = 0x8000;
 
     private static final int LONGEST_BUCKET_NAME = 63;
     private static final int LONGEST_KEY_BYTES = 1024;
@@ -74,17 +66,6 @@ public record UploadPath(String bucket, String prefix) {
     /** Whether a lookup would accept this text. A row or a request may hold any. */
     public static boolean isPossibleKey(String key) {
         return !key.isEmpty() && UTF_8.newEncoder().canEncode(key) && key.getBytes(UTF_8).length <= LONGEST_KEY_BYTES;
-    }
-
-    /** Makes a key for {@code store}. Its random UUID has the version 8 of RFC 9562, which tells it from the keys that applications make. */
-    public static String newKey(String prefix, String ending) {
-        UUID random = UUID.randomUUID();
-        long high = (random.getMostSignificantBits() & ~UUID_VERSION_BITS) | CUSTOM_UUID_VERSION;
-        return prefix + new UUID(high, random.getLeastSignificantBits()) + ending;
-    }
-
-    public static boolean isKeyOfStore(String key) {
-        return isPossibleKey(key) && OF_STORE.matcher(key).find();
     }
 
     /** Ends a key, or a text that has one, before the user's file name. So the name does not outlast its file in a log or a report. */

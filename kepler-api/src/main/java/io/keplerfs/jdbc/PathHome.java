@@ -2,6 +2,7 @@ package io.keplerfs.jdbc;
 
 import io.keplerfs.ForbiddenException;
 import io.keplerfs.KeplerException;
+import io.keplerfs.NotFoundException;
 import io.keplerfs.UnavailableException;
 import io.keplerfs.inner.SweptPath;
 import io.keplerfs.inner.SweptPath.FirstRows;
@@ -9,7 +10,9 @@ import io.keplerfs.inner.UploadPath;
 import java.sql.SQLException;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
+import java.util.UUID;
 
 /** Finds out whether this cluster is the home of a path, which means that it has the files of its rows. Thread-safe. */
 final class PathHome {
@@ -22,6 +25,8 @@ final class PathHome {
     private final UploadPath path;
     private final UploadTrash places;
     private volatile boolean isKnownAsHome;
+    private volatile Optional<KeyStamp> stamp = Optional.empty();
+    private volatile boolean isStampForbidden;
 
     PathHome(SweepSettings settings) {
         this.settings = settings;
@@ -34,7 +39,8 @@ final class PathHome {
         try {
             return places.hasFile(path)
                     || StoredKeys.ledger(settings).exists()
-                    || StoredKeys.home(settings).exists();
+                    || StoredKeys.home(settings).exists()
+                    || StoredKeys.compared(settings).exists();
         } catch (ForbiddenException cannotSweep) {
             return true; // Its health says so, and it may still be allowed to serve the files.
         }
@@ -43,29 +49,74 @@ final class PathHome {
     /** See {@link SweptPath.Listener#markAsHome}. */
     void markAsHome() throws KeplerException {
         if (!isKnownAsHome && !isHome()) {
-            UploadTrash.prepare(settings.cluster(), path);
-            StoredKeys.home(settings).add(KeysInUse.of(List.of(path.prefix())));
+            mark(StoredKeys.home(settings));
         }
         isKnownAsHome = true;
     }
 
-    /** See {@link SweptPath.Listener#lacksAllFiles}. */
-    boolean lacksAllFiles() throws KeplerException, InterruptedException {
-        // Another instance may store the first file during the reading.
-        return !isHome() && !firstKeys().isEmpty() && !isHome();
+    /** See {@link SweptPath.Listener#newId}. */
+    UUID newId() throws KeplerException {
+        return stamp().map(KeyStamp::newId).orElseGet(UUID::randomUUID);
     }
 
-    /** See {@link SweptPath.Listener#compareFirstRows}. Only keys of {@code store} count, because only their files come before the row. */
-    FirstRows compareFirstRows() throws KeplerException, InterruptedException {
+    /** Empty if there is no bucket yet, or if the access key may not read its settings. */
+    private Optional<KeyStamp> stamp() throws KeplerException {
+        try {
+            if (stamp.isEmpty() && !isStampForbidden) {
+                stamp = Optional.of(KeyStamp.ofBucket(
+                        settings.cluster().bucketInfo(path.bucket()).createdAt()));
+            }
+        } catch (NotFoundException | ForbiddenException unknown) {
+            isStampForbidden = unknown instanceof ForbiddenException;
+        }
+        return stamp;
+    }
+
+    /** See {@link SweptPath.Listener#lacksAllFiles}. The application may have deleted the files that it has stored here. */
+    boolean lacksAllFiles() throws KeplerException, InterruptedException {
+        if (isHome()) {
+            return false;
+        }
         Set<String> keys = firstKeys();
-        int missing = 0;
+        Optional<KeyStamp> own = stamp();
+        boolean hasStoredOne =
+                own.isPresent() && keys.stream().map(KeyStamp::in).anyMatch(own::equals);
+        // Another instance may store the first file during the reading.
+        return !keys.isEmpty() && !hasStoredOne && !isHome();
+    }
+
+    /** See {@link SweptPath.Listener#compareFirstRows}. */
+    FirstRows compareFirstRows() throws KeplerException, InterruptedException {
+        try {
+            if (!StoredKeys.compared(settings).exists()) {
+                Set<String> keys = firstKeys();
+                if (keys.isEmpty()) {
+                    return FirstRows.NONE;
+                } else if (countFilesOfOthers(keys) * ONE_MISSING_IN >= keys.size()) {
+                    return FirstRows.NAME_OTHER_FILES;
+                }
+                mark(StoredKeys.compared(settings));
+            }
+        } catch (ForbiddenException cannotSweep) {
+            // As in isHome.
+        }
+        return FirstRows.HAVE_THEIR_FILES;
+    }
+
+    /** A restore or a merge brings files with other stamps, so only the missing ones count. */
+    private int countFilesOfOthers(Set<String> keys) throws KeplerException {
+        Optional<KeyStamp> own = stamp();
+        int count = 0;
         for (String key : keys) {
-            missing += UploadPath.isKeyOfStore(key) && !hasFile(key) ? 1 : 0;
+            Optional<KeyStamp> its = KeyStamp.in(key);
+            count += own.isPresent() && its.isPresent() && !its.equals(own) && !hasFile(key) ? 1 : 0;
         }
-        if (keys.isEmpty()) {
-            return FirstRows.NONE;
-        }
-        return missing * ONE_MISSING_IN < keys.size() ? FirstRows.HAVE_THEIR_FILES : FirstRows.NAME_OTHER_FILES;
+        return count;
+    }
+
+    private void mark(StoredKeys mark) throws KeplerException {
+        UploadTrash.prepare(settings.cluster(), path);
+        mark.add(KeysInUse.of(List.of(path.prefix())));
     }
 
     /** It lists, because a lookup that finds nothing would wait for this check. */

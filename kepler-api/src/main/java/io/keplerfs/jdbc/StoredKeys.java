@@ -37,6 +37,7 @@ import java.util.function.Predicate;
  * STATE_KEY/ledger/HASH_OF_THE_QUERY/HASH_OF_THE_PIECE
  * STATE_KEY/asked/HASH_OF_THE_PIECE
  * STATE_KEY/home/HASH_OF_THE_PIECE
+ * STATE_KEY/compared/HASH_OF_THE_PIECE
  * </pre>
  */
 final class StoredKeys {
@@ -86,6 +87,11 @@ final class StoredKeys {
     /** Has the prefix of the path once this cluster is known to be the one for its files, although none may have arrived. */
     static StoredKeys home(SweepSettings settings) {
         return new StoredKeys(settings, "home", "");
+    }
+
+    /** Has the prefix of the path once the first rows had their files in this cluster. */
+    static StoredKeys compared(SweepSettings settings) {
+        return new StoredKeys(settings, "compared", "");
     }
 
     static String hash(String text) {

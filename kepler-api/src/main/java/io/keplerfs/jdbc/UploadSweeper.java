@@ -11,6 +11,7 @@ import java.util.Collection;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
+import java.util.UUID;
 import java.util.concurrent.Callable;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutionException;
@@ -208,6 +209,11 @@ public final class UploadSweeper implements AutoCloseable {
         @Override
         public boolean lacksAllFiles() throws KeplerException, InterruptedException {
             return home.lacksAllFiles();
+        }
+
+        @Override
+        public UUID newId() throws KeplerException {
+            return home.newId();
         }
 
         @Override

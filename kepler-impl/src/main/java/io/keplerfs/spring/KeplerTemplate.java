@@ -27,6 +27,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import java.util.regex.Matcher;
@@ -114,7 +115,7 @@ public class KeplerTemplate {
     public FileInfo storeStream(
             Bucket bucket, String prefix, @Nullable String name, @Nullable String contentType, InputStream content) {
         String ending = name == null ? "" : harmlessEnding(name);
-        String key = UploadPath.newKey(Objects.requireNonNull(prefix, "prefix"), ending);
+        String key = newKey(bucket, Objects.requireNonNull(prefix, "prefix"), ending);
         // The UUID makes the key new. With ifAbsent, the put would take up to two more round trips.
         PutOptions options = contentType != null && isInformative(contentType)
                 ? PutOptions.defaults().withContentType(contentType.strip())
@@ -131,6 +132,15 @@ public class KeplerTemplate {
             if (failure instanceof IndeterminateException) {
                 tellSweeper(bucket, key);
             }
+            throw new UncheckedIOException(failure);
+        }
+    }
+
+    private String newKey(Bucket bucket, String prefix, String ending) {
+        Optional<SweptPath.Listener> sweeper = sweeperOf(bucket, prefix);
+        try {
+            return prefix + (sweeper.isPresent() ? sweeper.get().newId() : UUID.randomUUID()) + ending;
+        } catch (KeplerException failure) {
             throw new UncheckedIOException(failure);
         }
     }

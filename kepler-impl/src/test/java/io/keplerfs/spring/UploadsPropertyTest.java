@@ -15,7 +15,6 @@ import io.keplerfs.NotFoundException;
 import io.keplerfs.UnavailableException;
 import io.keplerfs.files.EmbeddedCluster;
 import io.keplerfs.inner.SweptPath;
-import io.keplerfs.inner.UploadPath;
 import io.keplerfs.jdbc.SweepReport;
 import io.keplerfs.jdbc.UploadSweeper;
 import io.keplerfs.node.Provisioning;
@@ -55,6 +54,7 @@ import org.springframework.transaction.support.TransactionTemplate;
 /** Starts applications with {@code kepler.uploads} on H2. The rules of the sweep itself are tested in virtual time. */
 class UploadsPropertyTest {
     private static final String DOCUMENTS = "kepler.uploads.documents.";
+    private static final String OF_ANOTHER_CLUSTER = "documents/5f0c9d2e-7a41-8b36-9c58-1d2e00000000.txt";
     private static final KeplerCluster NO_CLUSTER =
             Reflection.newProxy(KeplerCluster.class, (proxy, method, arguments) -> null);
 
@@ -183,14 +183,57 @@ class UploadsPropertyTest {
             await().until(() -> health(context).getStatus().equals(Status.UP));
             String own = store(kepler, "documents/");
             store(kepler, "documents/");
-            String ofOtherCluster = UploadPath.newKey("documents/", ".txt");
-            sql.update("INSERT INTO document VALUES (?), (?)", own, ofOtherCluster);
+            sql.update("INSERT INTO document VALUES (?), (?)", own, OF_ANOTHER_CLUSTER);
 
             ThrowingCallable call =
-                    isMiss ? () -> kepler.bucket("files").get(ofOtherCluster) : () -> store(kepler, "documents/");
+                    isMiss ? () -> kepler.bucket("files").get(OF_ANOTHER_CLUSTER) : () -> store(kepler, "documents/");
 
             await().untilAsserted(() -> assertThatThrownBy(call).hasMessageContaining("kepler.discovery"));
             assertThat(health(context).getStatus()).isEqualTo(Status.OUT_OF_SERVICE);
+        });
+    }
+
+    @Test
+    void aPlaceholderDoesNotHideThatTheFilesOfAnotherClusterAreMissing() {
+        sql.update("INSERT INTO document VALUES (?)", OF_ANOTHER_CLUSTER);
+        application().run(context -> {
+            Bucket files = context.getBean(KeplerTemplate.class).bucket("files");
+            await().until(() -> context.getBean(Provisioning.class).knownLoss().isPresent());
+            files.put("documents/placeholder", new byte[1]);
+            assertThatThrownBy(() -> store(context.getBean(KeplerTemplate.class), "documents/"))
+                    .hasMessageContaining("accept-loss");
+
+            files.put(OF_ANOTHER_CLUSTER, new byte[1]);
+
+            await().until(() -> health(context).getStatus().equals(Status.UP));
+        });
+    }
+
+    @Test
+    void aRowWhoseFileTheApplicationHasDeletedIsNoLoss() {
+        application().run(context -> {
+            KeplerTemplate kepler = context.getBean(KeplerTemplate.class);
+            await().until(() -> health(context).getStatus().equals(Status.UP));
+            String deleted = store(kepler, "documents/");
+            kepler.bucket("files").delete(deleted);
+            sql.update("INSERT INTO document VALUES (?)", deleted);
+
+            store(kepler, "documents/");
+
+            assertThat(kepler.bucket("files").exists(deleted)).isFalse();
+            assertThat(health(context).getStatus()).isEqualTo(Status.UP);
+        });
+    }
+
+    @Test
+    void aWriteSeesAtOnceThatTheRowsWithoutFilesAreGone() {
+        sql.update("INSERT INTO document VALUES ('documents/a')");
+        application().run(context -> {
+            await().until(() -> context.getBean(Provisioning.class).knownLoss().isPresent());
+            sql.update("DELETE FROM document");
+
+            assertThat(store(context.getBean(KeplerTemplate.class), "documents/"))
+                    .startsWith("documents/");
         });
     }
 

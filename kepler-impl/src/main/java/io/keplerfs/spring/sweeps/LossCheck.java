@@ -42,11 +42,8 @@ public final class LossCheck implements SweptPath.Verdict {
     private volatile long readingNanos;
     private volatile long lookedNanos;
 
-    /** This cluster has a file, and no row has been seen yet. */
+    /** This cluster has a file, so that only the comparison with the first rows is left. */
     private volatile boolean awaitsFirstRows;
-
-    /** Confined to the thread of the check. */
-    private boolean hasPassedWithoutRows;
 
     // Guarded by this.
     private CompletableFuture<Boolean> present = decided;
@@ -74,7 +71,7 @@ public final class LossCheck implements SweptPath.Verdict {
                         renewals.acquire();
                     } else {
                         long restNanos = decided.isDone() ? readingNanos * REST_PER_READING : 0;
-                        TimeUnit.NANOSECONDS.sleep(SHORTEST_PAUSE.toNanos() + restNanos);
+                        var unused = renewals.tryAcquire(SHORTEST_PAUSE.toNanos() + restNanos, TimeUnit.NANOSECONDS);
                     }
                 }
             } catch (InterruptedException | IllegalStateException closing) {
@@ -95,7 +92,6 @@ public final class LossCheck implements SweptPath.Verdict {
                 found.ifPresent(log::error);
             }
             obstacle = found;
-            hasPassedWithoutRows |= rows == FirstRows.NONE;
             isFinal = rows == FirstRows.HAVE_THEIR_FILES;
         } catch (KeplerException failure) {
             if (isUnknown()) {
@@ -115,8 +111,13 @@ public final class LossCheck implements SweptPath.Verdict {
             return FirstRows.NONE;
         }
         sweeper.markAsHome(); // A new path belongs where the files of the others are.
-        awaitsFirstRows = hasPassedWithoutRows;
-        return awaitsFirstRows ? sweeper.compareFirstRows() : FirstRows.HAVE_THEIR_FILES;
+        awaitsFirstRows = true;
+        if (isUnknown()) {
+            // The start of a cluster that has files must not depend on the database.
+            obstacle = Optional.empty();
+            endRenewal();
+        }
+        return sweeper.compareFirstRows();
     }
 
     private static boolean isAnyHome(List<SweptPath.Listener> sweepers) throws KeplerException {
@@ -142,13 +143,12 @@ public final class LossCheck implements SweptPath.Verdict {
     public synchronized CompletableFuture<Boolean> renew(boolean isMiss) {
         long now = System.nanoTime();
         long restNanos = Math.max(SHORTEST_REST_OF_MISSES.toNanos(), readingNanos * REST_PER_READING_OF_MISSES);
-        // Once the cluster has a file, a further one hides nothing. So a write neither waits nor keeps the database
-        // busy.
-        boolean isInPassing = !isMiss && awaitsFirstRows;
+        // In a cluster that has a file, a write hides nothing. So it neither waits nor keeps the database busy.
+        boolean isInPassing = !isMiss && awaitsFirstRows && obstacle.isEmpty();
         boolean isTooEarly = isInPassing
                 ? now - lookedNanos < readingNanos * REST_PER_READING_OF_MISSES
                 : isMiss && hasMissed && now - missedNanos < restNanos;
-        if (!isFinal && obstacle.isEmpty() && present.isDone() && !isTooEarly) {
+        if (!isFinal && (obstacle.isEmpty() || !isMiss) && present.isDone() && !isTooEarly) {
             if (isMiss) {
                 hasMissed = true;
                 missedNanos = now;

@@ -41,6 +41,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
@@ -513,6 +514,11 @@ public final class UploadsWorkload implements Workload {
         @Override
         public boolean lacksAllFiles() {
             throw new AssertionError("only a start asks for that");
+        }
+
+        @Override
+        public UUID newId() {
+            return new UUID(0, 0);
         }
 
         @Override
