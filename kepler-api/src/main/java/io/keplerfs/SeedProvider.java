@@ -2,6 +2,7 @@ package io.keplerfs;
 
 import java.io.IOException;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
 
@@ -102,12 +103,22 @@ public interface SeedProvider {
     }
 
     /**
-     * Returns the addresses whose entries were renewed within two minutes, as the last call of {@link #seeds} has read them. An empty
-     * cluster does not restore its {@linkplain KeplerOptions.Builder#backup backup} while one of them is silent. Empty by default.
+     * Returns the text of the last {@link #rememberBackup} by any node, as the last call of {@link #seeds} has read it. An empty cluster
+     * adopts a {@linkplain KeplerOptions.Builder#backup backup} by itself only if this text or a {@linkplain #rememberCluster remembered
+     * cluster} shows that the backup belongs to its environment. Empty by default.
      */
-    default List<String> recentAddresses() {
-        return List.of();
+    default Optional<String> rememberedBackup() {
+        return Optional.empty();
     }
+
+    /**
+     * Records which backup this cluster writes, in an entry that never expires and that stays when a cluster is forgotten. Several nodes
+     * may call it at once. By default nothing is recorded.
+     *
+     * @param lineage at most 100 characters. It replaces the earlier text
+     * @throws IOException if the registry does not answer. The node tries again
+     */
+    default void rememberBackup(String lineage) throws IOException {}
 
     /**
      * Returns whether a node with these options stays out of the registry and alone, as on a developer's machine. Such a node does not

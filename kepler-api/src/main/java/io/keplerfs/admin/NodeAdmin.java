@@ -1,5 +1,6 @@
 package io.keplerfs.admin;
 
+import io.keplerfs.KeplerException;
 import io.keplerfs.KeplerNode;
 import java.util.Optional;
 
@@ -41,6 +42,15 @@ public interface NodeAdmin extends NodeMaintenance {
      * nodes that start together share one view. Returns at once. Nothing happens while ownership moves, or if no node waits.
      */
     void admitNewNodes();
+
+    /**
+     * Lets this empty node adopt and restore the {@linkplain io.keplerfs.KeplerOptions.Builder#backup backup}, although the database of its
+     * discovery does not know that backup. Call it only in the environment that owns the backup. It returns at once. The restore still waits
+     * until the lease of the former owner has ended, and a restart of the node forgets the call.
+     *
+     * @throws io.keplerfs.PreconditionFailedException if the node has no backup, or serves files already
+     */
+    void adoptBackup() throws KeplerException;
 
     /**
      * Says why a rolling update must not go on to the next node yet. Let the readiness probe ask only this method. It includes {@link

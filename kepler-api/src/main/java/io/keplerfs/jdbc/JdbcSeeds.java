@@ -12,6 +12,7 @@ import java.util.UUID;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
 
@@ -62,7 +63,7 @@ public final class JdbcSeeds implements SeedProvider {
         if (clusterName.isBlank() || clusterName.length() > SeedTable.LONGEST_NAME) {
             throw new IllegalArgumentException("the name of the cluster is '" + clusterName + "', it must have 1 to "
                     + SeedTable.LONGEST_NAME + " characters");
-        } else if (clusterName.strip().equalsIgnoreCase(SeedRows.CLUSTERS)) {
+        } else if (Stream.of(SeedRows.CLUSTERS, SeedRows.BACKUPS).anyMatch(clusterName.strip()::equalsIgnoreCase)) {
             throw new IllegalArgumentException("the name '" + clusterName + "' is reserved");
         }
         Objects.requireNonNull(database, "database");
@@ -145,8 +146,17 @@ public final class JdbcSeeds implements SeedProvider {
     }
 
     @Override
-    public List<String> recentAddresses() {
-        return registration().map(SeedRegistration::recentAddresses).orElse(List.of());
+    public Optional<String> rememberedBackup() {
+        return registration().flatMap(SeedRegistration::backup);
+    }
+
+    /** Only the node may call this method, as with {@link #seeds}. */
+    @Override
+    public void rememberBackup(String lineage) throws IOException {
+        Optional<SeedRegistration> registration = registration();
+        if (registration.isPresent()) {
+            registration.get().rememberBackup(lineage);
+        }
     }
 
     @Override

@@ -48,7 +48,7 @@ final class SeedRegistration {
     private final String address;
 
     private volatile History history = History.NONE;
-    private volatile List<String> recent = List.of();
+    private volatile Optional<String> backup = Optional.empty();
 
     /** Its holder may borrow a connection, and use the fields below. So no write follows the delete of the row. */
     private final Lock lock = new ReentrantLock();
@@ -105,7 +105,6 @@ final class SeedRegistration {
         return hasAnswered
                 && !mayLackRows()
                 && node.ownsData()
-                && recent.size() <= 1
                 && (node.expectedNodes() == 1 || (foundsAlone(node) && answer.size() == 1))
                 && nowNanos - askedNanos < REST_ALONE.toNanos();
     }
@@ -121,7 +120,7 @@ final class SeedRegistration {
             if (node.ownsData()) {
                 register(table);
             }
-            recent = hasBackup() ? readRecent(table) : List.of();
+            backup = hasBackup() ? table.label(SeedRows.BACKUPS, cluster) : Optional.empty();
             answer = read(table, MOST_SEEDS);
             hasAnswered = true;
             askedNanos = nowNanos;
@@ -213,16 +212,24 @@ final class SeedRegistration {
                 .isPresent();
     }
 
-    private List<String> readRecent(SeedRows table) throws SQLException {
-        return table.read(cluster, MOST_ROWS, SeedRows.FRESH).stream()
-                .filter(row -> row.kind() == Kind.FRESH_NODE)
-                .flatMap(row -> parse(row.address()).stream())
-                .sorted()
-                .toList();
+    Optional<String> backup() {
+        return backup;
     }
 
-    List<String> recentAddresses() {
-        return recent;
+    void rememberBackup(String lineage) throws IOException {
+        acquire();
+        try {
+            if (!ended) {
+                try (SeedRows table = connect()) {
+                    table.write(SeedRows.BACKUPS, cluster, lineage);
+                    backup = Optional.of(lineage);
+                }
+            }
+        } catch (SQLException | RuntimeException failed) {
+            throw unusable(failed);
+        } finally {
+            lock.unlock();
+        }
     }
 
     /** Under another name, a cluster could not prove that its backup is its own. */

@@ -3,6 +3,7 @@ package io.keplerfs.jdbc;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 
 /** The rows of {@code kepler_seeds}, over one borrowed connection. {@link SeedTable} has the SQL, and the simulator has a list. */
 interface SeedRows extends AutoCloseable {
@@ -14,6 +15,9 @@ interface SeedRows extends AutoCloseable {
 
     /** The {@code cluster_name} of the row that chooses the founder. Its address is the name of the cluster, and its label the holder. */
     String FOUNDERS = "(founders)";
+
+    /** The {@code cluster_name} of the row that remembers the backup. Its address is the name of the cluster, and its label the lineage. */
+    String BACKUPS = "(backups)";
 
     /** A claim to be the founder holds for this time. */
     Duration CLAIMED = Duration.ofSeconds(30);
@@ -49,6 +53,9 @@ interface SeedRows extends AutoCloseable {
 
     /** Returns the rows of this name in the order of {@link Kind}, and within each kind the newest first. Clusters and nodes each have the limit. */
     List<Row> read(String cluster, int limit, Duration fresh) throws SQLException;
+
+    /** Empty if there is no such row. */
+    Optional<String> label(String cluster, String address) throws SQLException;
 
     /** Takes or renews the row of the founder. Returns false if another holder has written it within {@link #CLAIMED}. */
     boolean claim(String cluster, String holder) throws SQLException;

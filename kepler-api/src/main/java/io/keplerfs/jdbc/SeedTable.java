@@ -9,6 +9,7 @@ import java.sql.SQLFeatureNotSupportedException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import javax.sql.DataSource;
 
 /**
@@ -116,8 +117,8 @@ final class SeedTable implements SeedRows {
             try {
                 change(insert(), label, cluster, address);
             } catch (SQLException failed) {
-                // All members write the row of their cluster, so another one may have been faster.
-                if (!cluster.equals(CLUSTERS) || change(update, label, cluster, address) == 0) {
+                // All members write the rows of their cluster and its backup, so another one may have been faster.
+                if (!List.of(CLUSTERS, BACKUPS).contains(cluster) || change(update, label, cluster, address) == 0) {
                     throw failed;
                 }
             }
@@ -147,13 +148,17 @@ final class SeedTable implements SeedRows {
     }
 
     private boolean hasFounder(String cluster) throws SQLException {
-        Call<Boolean> exists = statement -> {
+        return label(FOUNDERS, cluster).isPresent();
+    }
+
+    @Override
+    public Optional<String> label(String cluster, String address) throws SQLException {
+        Call<Optional<String>> first = statement -> {
             try (ResultSet rows = statement.executeQuery()) {
-                return rows.next();
+                return rows.next() ? Optional.of(String.valueOf(rows.getString(1))) : Optional.empty();
             }
         };
-        return run(
-                "SELECT label FROM " + table() + " WHERE cluster_name = ? AND address = ?", exists, FOUNDERS, cluster);
+        return run("SELECT label FROM " + table() + " WHERE cluster_name = ? AND address = ?", first, cluster, address);
     }
 
     @Override

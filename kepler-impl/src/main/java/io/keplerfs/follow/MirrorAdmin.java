@@ -25,6 +25,7 @@ import io.keplerfs.base.notes.ReservedNotes;
 import io.keplerfs.base.notes.WebhookOptions;
 import io.keplerfs.follow.feed.FailedChanges;
 import io.keplerfs.follow.feed.SystemBucket;
+import io.keplerfs.follow.mirror.StoredPlace;
 import io.keplerfs.values.Target;
 import java.util.List;
 import java.util.Map;
@@ -106,7 +107,12 @@ public record MirrorAdmin(
                     "the target was not tried, because this node lacks it. See 'kepler mirror list', and name '"
                             + wanted.target() + "' in TARGETS_FILE (targetsFile) of every node")));
         }
-        return trials.run(own, source, wanted.mirrorOptions());
+        // The catalog has tried the target for a bucket that it has given a folder.
+        return new StoredPlace(cluster, own, source.name())
+                .readAsync()
+                .thenCompose(place -> place.isRoot()
+                        ? trials.run(own, source, wanted.mirrorOptions())
+                        : completedFuture(Optional.empty()));
     }
 
     @Override

@@ -5,6 +5,7 @@ import io.keplerfs.KeplerException;
 import io.keplerfs.KeplerNode;
 import io.keplerfs.KeplerOptions;
 import io.keplerfs.NodeHealth;
+import io.keplerfs.PreconditionFailedException;
 import io.keplerfs.UnavailableException;
 import io.keplerfs.admin.CallListener;
 import io.keplerfs.admin.ClusterAdmin;
@@ -146,6 +147,14 @@ final class EmbeddedNode implements KeplerNode, NodeAdmin, HostedNode {
     @Override
     public void admitNewNodes() {
         parts.proposer().proposeNow();
+    }
+
+    @Override
+    public void adoptBackup() throws KeplerException {
+        parts.mirroring()
+                .backup()
+                .orElseThrow(() -> new PreconditionFailedException("the settings of this node name no backup"))
+                .orderAdoption();
     }
 
     @Override

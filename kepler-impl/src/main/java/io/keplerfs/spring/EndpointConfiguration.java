@@ -1,8 +1,11 @@
 package io.keplerfs.spring;
 
 import io.keplerfs.KeplerCluster;
+import io.keplerfs.KeplerNode;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.stream.Stream;
+import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.boot.actuate.endpoint.annotation.Endpoint;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnSingleCandidate;
@@ -20,8 +23,8 @@ final class EndpointConfiguration {
     @Bean
     @ConditionalOnSingleCandidate(KeplerCluster.class)
     @Conditional(IdIsFree.class)
-    KeplerEndpoint keplerActuatorEndpoint(KeplerCluster cluster, UploadSweeps sweeps) {
-        return new KeplerEndpoint(cluster, sweeps::byName);
+    KeplerEndpoint keplerActuatorEndpoint(KeplerCluster cluster, ObjectProvider<KeplerNode> node, UploadSweeps sweeps) {
+        return new KeplerEndpoint(cluster, () -> Optional.ofNullable(node.getIfUnique()), sweeps::byName);
     }
 
     /** Gives way to an endpoint of the application, because two with one id stop its start. */

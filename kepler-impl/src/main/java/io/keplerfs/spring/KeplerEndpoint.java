@@ -5,11 +5,13 @@ import com.google.gson.JsonObject;
 import io.keplerfs.InvalidRequestException;
 import io.keplerfs.KeplerCluster;
 import io.keplerfs.KeplerException;
+import io.keplerfs.KeplerNode;
 import io.keplerfs.NotFoundException;
 import io.keplerfs.UnavailableException;
 import io.keplerfs.admin.ClusterRepair;
 import io.keplerfs.admin.ClusterUpgrade;
 import io.keplerfs.admin.ClusterViews;
+import io.keplerfs.admin.NodeAdmin;
 import io.keplerfs.admin.RepairReport;
 import io.keplerfs.admin.UpgradeStatus;
 import io.keplerfs.admin.ViewStatus;
@@ -22,6 +24,7 @@ import io.keplerfs.values.RepairJob;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.UUID;
 import java.util.function.Supplier;
 import org.slf4j.Logger;
@@ -46,10 +49,18 @@ final class KeplerEndpoint {
     private static final Logger log = LoggerFactory.getLogger(KeplerEndpoint.class);
 
     private final KeplerCluster cluster;
+    private final Supplier<Optional<KeplerNode>> ownNode;
     private final Supplier<Map<String, UploadSweeper>> sweepers;
 
     KeplerEndpoint(KeplerCluster cluster, Supplier<Map<String, UploadSweeper>> sweepers) {
+        this(cluster, Optional::empty, sweepers);
+    }
+
+    /** @param node empty for a client of a remote cluster */
+    KeplerEndpoint(
+            KeplerCluster cluster, Supplier<Optional<KeplerNode>> node, Supplier<Map<String, UploadSweeper>> sweepers) {
         this.cluster = cluster;
+        this.ownNode = node;
         this.sweepers = sweepers;
     }
 
@@ -97,6 +108,7 @@ final class KeplerEndpoint {
                                     changeRepair(action, nodes.toArray(NodeId[]::new), job, bytesPerSecond));
                 case "upgrade" -> ClusterJson.UPGRADE.tree(changeUpgrade(action));
                 case "uploads" -> json(sweeps().run(action));
+                case "backup" -> changeBackup(action);
                 default -> throw unknownTopic(topic);
             };
             log.info("the actuator has run '{} {}' for {}", topic, action, nodes.isEmpty() ? "the cluster" : nodes);
@@ -172,6 +184,16 @@ final class KeplerEndpoint {
             case "throttle" -> repair.throttle(required("bytesPerSecond", bytesPerSecond), nodes);
             default -> throw unknownAction(action, "missing, start, pause, resume or throttle");
         };
+    }
+
+    private JsonObject changeBackup(String action) throws KeplerException {
+        if (!action.equals("adopt")) {
+            throw unknownAction(action, "adopt");
+        }
+        NodeAdmin.of(ownNode.get()
+                        .orElseThrow(() -> new InvalidRequestException("this application runs no node of the cluster")))
+                .adoptBackup();
+        return json(Map.of("adopts", true));
     }
 
     private UpgradeStatus changeUpgrade(String action) throws KeplerException {

@@ -6,6 +6,7 @@ import java.sql.SQLException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.UUID;
@@ -104,6 +105,15 @@ public final class SimSeedDatabase {
         public void write(String cluster, String address, String label) throws SQLException {
             delete(cluster, address);
             rows.add(0, new Stored(cluster, address, label, nanoClock.getAsLong()));
+        }
+
+        @Override
+        public Optional<String> label(String cluster, String address) {
+            return rows.stream()
+                    .filter(row ->
+                            row.cluster().equals(cluster) && row.address().equals(address))
+                    .map(Stored::label)
+                    .findAny();
         }
 
         @Override

@@ -100,7 +100,9 @@ class LayersTest {
             entry("files.expiry", "LifecycleRounds RuleSource"),
             entry("files.format", "SettingDigests"),
             entry("files.lookup", "SalvagedVersion SalvagedVersionReader"),
-            entry("follow.backup", "BackupEnvironment BackupFlush BackupPlan BackupSetup RestoreRecord"),
+            entry(
+                    "follow.backup",
+                    "BackupEnvironment BackupFlush BackupKeeper BackupPlan BackupSetup Lineage OwnCluster RestoreRecord"),
             entry("follow.mirror", "SourceNode"),
             entry("follow.config", "ClusterConfig SavedConfig"),
             entry("follow.imports", "ImportRun"),

@@ -46,12 +46,11 @@ class BackupPropertyTest {
     @CsvSource(delimiter = '|', textBlock = """
             backup=elsewhere                      | kepler.backup is 'elsewhere', but this node has only the targets offsite
             backup=off site                       | is not the name of a target
-            buckets=                              | covers only the buckets in kepler.buckets
+            buckets=                              | that target names no bucket for the backup
             cluster-secret=                       | kepler.backup needs a cluster secret
             restore-from=offsite                  | both name 'offsite'
             restore-from=production               | kepler.restore-from is 'production', but this node has only
             targets.offsite.buckets=logs          | the field 'buckets' of that target lacks files
-            targets.offsite.bucket=copy           | each of the buckets files, exports needs its own bucket
             """)
     void aBackupThatCannotWorkFailsTheStart(String property, String message) {
         application("http://127.0.0.1:9", "key", "secret")
@@ -121,11 +120,6 @@ class BackupPropertyTest {
                                 assertThat(cluster.buckets())
                                         .extracting(BucketInfo::name)
                                         .containsExactly("kepler-trash.files");
-                                await().atMost(PATIENCE)
-                                        .untilAsserted(() -> assertThat(context.getBean(KeplerNode.class)
-                                                        .health()
-                                                        .reason())
-                                                .contains("exports", "which do not exist"));
                                 cluster.createBucket(
                                         "files", BucketSettings.DEFAULTS.withVersioning(BucketSettings.Versioning.ON));
                                 cluster.createBucket("exports").put("report", new byte[7]);

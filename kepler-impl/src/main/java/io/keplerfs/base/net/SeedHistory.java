@@ -9,6 +9,7 @@ import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** Holds the {@link History} of a seed provider that registers nodes, and keeps the cluster of this node in it. Thread-safe. */
@@ -22,13 +23,20 @@ public final class SeedHistory {
 
         /** Whether this node was in that cluster when it merged into another one. */
         boolean hasLeft(UUID cluster);
+
+        /** Where the lease of its backup says that a cluster runs. */
+        List<String> furtherAddresses();
+
+        /** The lineage of its backup, unless the registry has that or a later one. */
+        Optional<String> backupToRemember(Optional<String> remembered);
     }
 
     private final SeedProvider provider;
     private volatile Optional<Node> node = Optional.empty();
     private volatile boolean isClaimNew;
     private volatile History last = History.NONE;
-    private volatile List<String> recent = List.of();
+    private volatile Optional<String> backup = Optional.empty();
+    private volatile Optional<String> toldBackup = Optional.empty();
     private volatile Optional<UUID> told = Optional.empty();
 
     /** The question for {@link SeedProvider#claimBootstrap} that the next {@link #update} passes on. */
@@ -51,19 +59,24 @@ public final class SeedHistory {
         return last;
     }
 
-    /** See {@link SeedProvider#recentAddresses}. */
-    public List<String> recentAddresses() {
-        return recent;
+    /** See {@link SeedProvider#rememberedBackup}. */
+    public Optional<String> backup() {
+        return backup;
     }
 
     /** The addresses to call besides the seeds. A node with a view needs none, and dead ones would delay its start. */
     public List<String> seedsToTry() {
-        return node.filter(Node::hasView).isPresent() ? List.of() : last.otherAddresses();
+        List<String> outdated = node.filter(Node::hasView).isPresent() ? List.of() : last.otherAddresses();
+        return Stream.concat(
+                        outdated.stream(),
+                        node.stream().filter(own -> !own.hasView()).flatMap(own -> own.furtherAddresses().stream()))
+                .toList();
     }
 
     /** Asks the provider for its seeds. Their history is known when this returns, so that no node founds a cluster without it. */
     public List<String> ask() throws IOException {
         told = node.flatMap(Node::clusterWithFiles);
+        toldBackup = ownBackup();
         isClaimNew = false;
         try {
             return provider.seeds();
@@ -82,9 +95,22 @@ public final class SeedHistory {
         return answer;
     }
 
-    /** Whether the cluster has got its first file since the last {@link #ask}, or the node wants to bootstrap one. */
+    /** Whether the cluster has got its first file or another lineage since the last {@link #ask}, or the node wants to bootstrap one. */
     public boolean hasNews() {
-        return isClaimNew || !node.flatMap(Node::clusterWithFiles).equals(told);
+        return isClaimNew
+                || !node.flatMap(Node::clusterWithFiles).equals(told)
+                || !ownBackup().equals(toldBackup);
+    }
+
+    private Optional<String> ownBackup() {
+        return node.flatMap(own -> own.backupToRemember(Optional.empty()));
+    }
+
+    private void rememberBackup(Optional<String> remembered) throws IOException {
+        Optional<String> newer = node.flatMap(own -> own.backupToRemember(remembered));
+        if (newer.isPresent()) {
+            provider.rememberBackup(newer.get());
+        }
     }
 
     /** Passes a claim on. Enters the cluster of this node if it has files and is missing, and then deletes those that have merged into it. */
@@ -93,6 +119,7 @@ public final class SeedHistory {
         if (asked != null) {
             asked.complete(provider.claimBootstrap());
         }
+        rememberBackup(backup);
         UUID own = node.flatMap(Node::clusterWithFiles).orElse(null);
         if (own == null) {
             return;
@@ -109,7 +136,7 @@ public final class SeedHistory {
 
     /** A mock or proxy that is older than the method returns null. */
     private void read() {
-        recent = Objects.requireNonNullElse(provider.recentAddresses(), List.of());
+        backup = Objects.requireNonNullElse(provider.rememberedBackup(), Optional.empty());
         last = Objects.requireNonNullElse(provider.history(), History.NONE);
     }
 
@@ -120,6 +147,7 @@ public final class SeedHistory {
             if (own.isPresent()) {
                 provider.rememberCluster(own.get());
             }
+            rememberBackup(backup.filter(known -> !ownBackup().equals(Optional.of(known))));
         } finally {
             provider.nodeCloses();
         }

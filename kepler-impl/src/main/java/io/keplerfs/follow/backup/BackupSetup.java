@@ -7,22 +7,17 @@ import io.keplerfs.KeplerCluster;
 import io.keplerfs.KeplerException;
 import io.keplerfs.NotFoundException;
 import io.keplerfs.UnavailableException;
-import io.keplerfs.admin.MirrorOptions;
 import io.keplerfs.base.notes.FollowRule;
 import io.keplerfs.follow.feed.SystemBucket;
 import io.keplerfs.follow.targets.FollowClock;
 import io.keplerfs.follow.targets.OperatorNeededException;
-import io.keplerfs.inner.UploadPath;
 import io.keplerfs.lock.Lease;
 import io.keplerfs.lock.LeaseOptions;
 import io.keplerfs.restore.RestoreDestination;
 import io.keplerfs.text.Excerpt;
-import io.keplerfs.values.Target;
 import java.io.IOException;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.OptionalLong;
@@ -31,14 +26,14 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Decides whether the cluster of a node must restore, and then declares the mirrors. Each node runs it on one thread, at its start and
+ * Decides whether the cluster of a node must restore. Each node runs it on one thread, at its start and
  * for each other cluster that it enters. A lease chooses the node that restores.
  *
  * <pre>
  * the cluster                  its target                         the node
  * has files or its mirrors     is not asked                       serves at once
  * has begun to restore         is asked by the holder of a lease  waits, and continues if that holder dies
- * is empty                     holds its own backup               restores when no predecessor can run
+ * is empty                     holds its own backup               adopts and restores it, once its lease has ended
  * is empty                     is empty too                       serves, unless discovery remembers files
  * is empty                     is down, or holds something else   waits, and writes nothing there
  * </pre>
@@ -52,10 +47,7 @@ public final class BackupSetup {
 
     private static final Duration OWNERS_JOIN_WITHIN = Duration.ofSeconds(5);
 
-    /** An application creates its buckets as it starts. One that is missing for longer may be mistyped. */
-    private static final Duration CREATED_WITHIN = Duration.ofSeconds(10);
-
-    static final Duration LOOK_EVERY = Duration.ofMillis(500);
+    private static final Duration LOOK_EVERY = Duration.ofMillis(500);
     private static final Duration RETRY_AFTER = Duration.ofSeconds(3);
     private static final Logger log = LoggerFactory.getLogger(BackupSetup.class);
 
@@ -66,15 +58,6 @@ public final class BackupSetup {
 
         /** Lets the node serve calls. The record is empty if the cluster has never restored. */
         void open(Optional<RestoreRecord> restore);
-
-        /** Says why the mirrors are not declared. Empty once they are. */
-        void lacksMirrors(String reason);
-
-        /** Why nodes of a former cluster may still run. Empty if none can. */
-        Optional<String> predecessor();
-
-        /** Says which nodes of a former cluster run, although they had seemed dead. Empty if none is known to. */
-        Optional<String> returnedPredecessor();
 
         /** Whether the node has left the cluster for which the setup began. Its findings then count no more. */
         boolean hasLeftCluster();
@@ -94,6 +77,8 @@ public final class BackupSetup {
     private final KeplerCluster cluster;
     private final FollowClock clock;
     private final Host host;
+    private final OwnCluster own;
+    private final BackupKeeper keeper;
 
     /** The lease as it was last seen. Empty if no node has ever taken it. */
     private Optional<String> leaseEtag = Optional.empty();
@@ -102,7 +87,9 @@ public final class BackupSetup {
     private OptionalLong beginsAtNanos = OptionalLong.empty();
     private String logged = "";
 
-    public BackupSetup(BackupPlan plan, BackupEnvironment environment, Host host) {
+    public BackupSetup(BackupPlan plan, BackupEnvironment environment, Host host, OwnCluster own, BackupKeeper keeper) {
+        this.own = own;
+        this.keeper = keeper;
         this.plan = plan;
         this.environment = environment;
         this.cluster = environment.cluster();
@@ -111,7 +98,7 @@ public final class BackupSetup {
     }
 
     /**
-     * Returns when the node serves and the mirrors are declared, or when the node has left its cluster.
+     * Returns when the node serves, or has left its cluster.
      *
      * @param hasServed whether an earlier run on this disk has served calls, so that no restore can be due
      */
@@ -127,30 +114,6 @@ public final class BackupSetup {
                 clock.pause(isOfCluster(failure) ? LOOK_EVERY : RETRY_AFTER);
             }
         }
-        long createdAtNanos = clock.after(CREATED_WITHIN);
-        while (plan.backup().isPresent() && !host.hasLeftCluster()) {
-            try {
-                List<String> missing = declareMirrors(plan.backup().get());
-                host.lacksMirrors(missing.isEmpty() || !clock.isDue(createdAtNanos) ? "" : warnOfMissing(missing));
-                if (missing.isEmpty()) {
-                    break;
-                }
-                clock.pause(LOOK_EVERY);
-            } catch (KeplerException failure) {
-                host.lacksMirrors("the backup has not begun: " + explain(failure));
-                clock.pause(RETRY_AFTER);
-            }
-        }
-    }
-
-    private String warnOfMissing(List<String> buckets) {
-        String text = "the backup names the buckets " + String.join(", ", buckets)
-                + ", which do not exist. Create them, or correct their names";
-        if (!text.equals(logged)) {
-            logged = text;
-            log.warn("{}", text);
-        }
-        return text;
     }
 
     static void requireRunning(Exception failure) throws InterruptedException {
@@ -180,26 +143,36 @@ public final class BackupSetup {
     private boolean tryToOpen(boolean hasServed) throws IOException {
         Stage stage = hasServed ? new Stage(RestoreRecord.read(cluster), true) : stage();
         if (stage.isOpen) {
+            learnState();
             host.open(stage.restore);
             return true;
         } else if (isLeaseInUse()) {
             host.waitsBecause(stage.restore.map(RestoreRecord::describe).orElse("another node restores the backup"));
             return false;
         }
-        Map<String, Target> sources = new RestoreSources(plan, environment).find(stage.restore, host);
+        Optional<RestoreSources.Found> sources =
+                new RestoreSources(plan, environment, own).find(host, stage.restore.isPresent());
         if (sources.isEmpty()) {
-            declareMirrors(plan.backup().orElseThrow());
+            // The backup has its lineage before the cluster has its first file.
+            BackupState first = CatalogUpdate.of(plan, environment, own).run();
+            if (!first.refusal().isEmpty()) {
+                throw new OperatorNeededException(first.refusal());
+            }
+            learnState();
             host.open(Optional.empty());
             return true;
-        }
-        boolean adopts = plan.backup().filter(sources::containsValue).isPresent();
-        Optional<String> predecessor = stage.restore.isEmpty() ? host.predecessor() : host.returnedPredecessor();
-        if (adopts && predecessor.isPresent()) {
-            host.waitsBecause("the restore of the backup waits, because " + predecessor.get());
         } else if (stage.restore.isPresent() || !awaitsOwners()) {
-            restoreInTurn(sources);
+            restoreInTurn(sources.get());
         }
         return false;
+    }
+
+    /** The first call of the application may already ask how old the lease is. */
+    private void learnState() throws KeplerException {
+        Optional<UUID> self = own.id();
+        if (plan.backup().isPresent() && self.isPresent()) {
+            keeper.learn(self.get(), BackupState.read(cluster, plan.backup().get()));
+        }
     }
 
     /** If the founder restored alone and died, the others would wait for its disk. Instances that start together spare them that. */
@@ -221,14 +194,13 @@ public final class BackupSetup {
     }
 
     private boolean isInUse() throws KeplerException {
-        for (String bucket : plan.buckets()) {
-            Optional<BucketInfo> found = environment.find(bucket);
-            if (found.isPresent() && (hasMirror(found.get().settings()) || hasFiles(bucket))) {
-                return true;
-            }
-        }
-        for (BucketInfo other : cluster.buckets()) {
-            if (hasFiles(other.name())) {
+        for (BucketInfo listed : cluster.buckets()) {
+            // A listing leaves out long settings.
+            if (environment
+                            .find(listed.name())
+                            .filter(found -> hasMirror(found.settings()))
+                            .isPresent()
+                    || hasFiles(listed.name())) {
                 return true;
             }
         }
@@ -260,7 +232,7 @@ public final class BackupSetup {
         return etag.isPresent() && !clock.isDue(silentAtNanos);
     }
 
-    private void restoreInTurn(Map<String, Target> sources) throws IOException {
+    private void restoreInTurn(RestoreSources.Found sources) throws IOException {
         LeaseOptions options = LeaseOptions.of(environment.node(), TTL);
         try {
             environment
@@ -277,53 +249,19 @@ public final class BackupSetup {
         }
     }
 
-    private void restore(Map<String, Target> sources, Lease lease) throws IOException {
+    private void restore(RestoreSources.Found sources, Lease lease) throws IOException {
         Stage stage = stage();
         if (stage.isOpen) {
             return;
         }
         RestoreRecord record = stage.restore.orElseGet(
-                () -> RestoreRecord.beginning(List.copyOf(sources.keySet()), host.formerClusters()));
-        if (!sources.keySet().containsAll(record.left())) {
+                () -> RestoreRecord.beginning(List.copyOf(sources.buckets().keySet()), host.formerClusters()));
+        if (!sources.buckets().keySet().containsAll(record.left())) {
             throw new OperatorNeededException("another node has begun to restore the buckets " + record.left()
-                    + ", and this one finds backups only of " + sources.keySet()
+                    + ", and this one finds backups only of "
+                    + sources.buckets().keySet()
                     + ". Give all nodes the same settings");
         }
-        new ClusterRestore(plan, environment, lease, host, record).run(sources);
-    }
-
-    /**
-     * A mirror that exists keeps its options and its pause. Returns the buckets that do not exist yet. Their creator chooses their
-     * settings, so the backup waits for them.
-     */
-    private List<String> declareMirrors(Target target) throws KeplerException {
-        List<String> missing = new ArrayList<>();
-        for (String bucket : plan.buckets()) {
-            Optional<BucketInfo> found = environment.find(bucket);
-            if (found.isEmpty()) {
-                missing.add(bucket);
-                continue;
-            }
-            BucketSettings present = found.get().settings();
-            if (!hasMirror(present)) {
-                SystemBucket.create(cluster);
-                BucketSettings marked = markIfTrash(bucket, present);
-                FollowRule mirror = FollowRule.mirror(target.name(), clock.clusterMillis(), MirrorOptions.defaults());
-                cluster.changeBucket(
-                        bucket, now -> hasMirror(now) ? now : mirror.addTo(now.equals(present) ? marked : now));
-                log.info("bucket {} is backed up to {}", bucket, target.name());
-            }
-        }
-        return missing;
-    }
-
-    /** A sweep uses no trash without its mark, and the settings may create the trash before the first sweep does. */
-    private BucketSettings markIfTrash(String bucket, BucketSettings settings) throws KeplerException {
-        Optional<String> swept = plan.buckets().stream()
-                .filter(other -> new UploadPath(other, "").trash().equals(bucket))
-                .findAny();
-        return swept.isPresent() && settings.equals(BucketSettings.DEFAULTS) && !hasFiles(bucket)
-                ? settings.withNote(UploadPath.TRASH_MARK, swept.get())
-                : settings;
+        new ClusterRestore(plan, environment, lease, host, own, record).run(sources);
     }
 }

@@ -1,8 +1,18 @@
 package io.keplerfs.follow.backup;
 
+import io.keplerfs.InvalidRequestException;
 import io.keplerfs.KeplerException;
+import io.keplerfs.NotFoundException;
+import io.keplerfs.admin.AccessKeys;
+import io.keplerfs.admin.ClusterAdmin;
+import io.keplerfs.admin.MirrorOptions;
+import io.keplerfs.base.notes.FollowRule;
 import io.keplerfs.follow.backup.WholeRestore.Layer;
+import io.keplerfs.follow.config.ClusterConfig;
+import io.keplerfs.follow.config.SealedKeys;
 import io.keplerfs.follow.mirror.SiteCopy;
+import io.keplerfs.follow.mirror.SiteKeys;
+import io.keplerfs.follow.mirror.StoredPlace;
 import io.keplerfs.follow.targets.FollowClock;
 import io.keplerfs.follow.targets.OperatorNeededException;
 import io.keplerfs.follow.targets.TargetLink;
@@ -15,13 +25,15 @@ import java.io.UncheckedIOException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Restores and adopts the buckets that a {@link RestoreRecord} has left, while this node holds the lease. For one attempt. */
+/**
+ * Adopts a backup, and restores its access keys and the buckets that a {@link RestoreRecord} has left, while this node holds the lease.
+ * For one attempt.
+ */
 final class ClusterRestore {
     private static final Duration STORE_EVERY = Duration.ofSeconds(2);
     private static final Duration LOG_EVERY = Duration.ofSeconds(10);
@@ -33,6 +45,7 @@ final class ClusterRestore {
     private final FollowClock clock;
     private final Lease lease;
     private final BackupSetup.Host host;
+    private final OwnCluster own;
 
     /** The listener of a restore runs on one thread at a time, and never beside the caller. */
     private volatile RestoreRecord record;
@@ -41,7 +54,13 @@ final class ClusterRestore {
     private volatile long logAtNanos;
 
     ClusterRestore(
-            BackupPlan plan, BackupEnvironment environment, Lease lease, BackupSetup.Host host, RestoreRecord record) {
+            BackupPlan plan,
+            BackupEnvironment environment,
+            Lease lease,
+            BackupSetup.Host host,
+            OwnCluster own,
+            RestoreRecord record) {
+        this.own = own;
         this.plan = plan;
         this.environment = environment;
         this.clock = environment.clock();
@@ -50,13 +69,18 @@ final class ClusterRestore {
         this.record = record;
     }
 
-    void run(Map<String, Target> sources) throws IOException {
+    void run(RestoreSources.Found found) throws IOException {
+        if (found.adopted().isPresent()) {
+            adopt(found.adopted().get());
+        }
+        store(record);
         List<IncompleteRestoreException> incomplete = new ArrayList<>();
         for (String bucket : record.left()) {
-            Target source = Optional.ofNullable(sources.get(bucket)).orElseThrow();
+            RestoreSources.Source source =
+                    Optional.ofNullable(found.buckets().get(bucket)).orElseThrow();
             try {
                 logAtNanos = clock.nanoTime();
-                restore(bucket, source);
+                restore(bucket, source, found.adopted().isPresent());
             } catch (IncompleteRestoreException gaps) {
                 incomplete.add(gaps);
             } catch (IOException | UncheckedIOException failure) {
@@ -65,7 +89,8 @@ final class ClusterRestore {
                     store(record.withProblem(problem));
                 }
                 throw new IOException(
-                        "the restore of " + subjectOf(bucket, source) + " has stopped, and is tried again: " + problem,
+                        "the restore of " + subjectOf(bucket, source.copies().target())
+                                + " has stopped, and is tried again: " + problem,
                         failure);
             }
         }
@@ -75,29 +100,86 @@ final class ClusterRestore {
         }
     }
 
-    private void restore(String bucket, Target source) throws IOException {
-        var unused = environment.findOrCreate(bucket);
-        Optional<Target> base = new RestoreSources(plan, environment).baseOf(source, bucket);
+    /** It comes before the files, so that no other cluster writes or restores the backup meanwhile. */
+    private void adopt(BackupHome.Seen backup) throws IOException {
+        List<AccessKeys.Created> keys = backup.catalog()
+                .keys()
+                .open(plan.secrets().get())
+                .orElseThrow(() -> new OperatorNeededException("no secret of this cluster opens the access keys in "
+                        + SiteKeys.CATALOG + ". Put the previous version of that object back"));
+        var unused =
+                CatalogUpdate.of(plan, environment, own).adopt(backup.home().root(), backup.catalog(), backup.etag());
+        SealedKeys.addMissing(keys, environment.cluster());
+    }
+
+    /** Before the files, a quota could refuse them, and a webhook would report each one. */
+    private void restore(String bucket, RestoreSources.Source source, boolean isOwn) throws IOException {
+        RestoreSources.Copies copies = source.copies();
+        Optional<RestoreSources.Copies> base =
+                source.base().filter(other -> other.claim().isPresent());
         if (base.isPresent()) {
             restore(bucket, base.get(), Layer.BASE);
         }
-        restore(bucket, source, base.isPresent() ? Layer.OVER_BASE : Layer.ONLY);
+        if (copies.claim().isPresent()) {
+            restore(bucket, copies, base.isPresent() ? Layer.OVER_BASE : Layer.ONLY);
+        } else if (environment.find(bucket).isEmpty()) {
+            environment.cluster().createBucket(bucket, copies.settings());
+        }
+        ClusterConfig.BucketConfig saved = source.entry().bucket();
+        if (!saved.quota().isNone()) {
+            ClusterAdmin.of(environment.cluster()).quotas().set(bucket, saved.quota());
+        }
+        if (isOwn) {
+            new StoredPlace(environment.cluster(), copies.target(), bucket).write(copies.place());
+            for (ClusterConfig.Follower follower : saved.followers()) {
+                addFollower(bucket, follower, copies.target());
+            }
+        }
         store(record.after(bucket));
     }
 
-    private void restore(String bucket, Target source, Layer layer) throws IOException {
+    /** The mirror of the backup has just been tried. A rule for a target that this cluster lacks must not keep it from serving. */
+    private void addFollower(String bucket, ClusterConfig.Follower saved, Target backup) throws KeplerException {
+        if (!saved.target().equals(backup.name())) {
+            try {
+                ClusterAdmin.of(environment.cluster()).mirrors().importRule(bucket, saved.target(), saved.rule());
+            } catch (NotFoundException | InvalidRequestException unfit) {
+                log.warn(
+                        "the {} of {} to {} is not restored: {}",
+                        saved.rule().kind().word(),
+                        bucket,
+                        saved.target(),
+                        unfit.getMessage());
+            }
+        } else if (plan.covers(bucket)) {
+            FollowRule mirror = FollowRule.mirror(backup.name(), clock.clusterMillis(), MirrorOptions.defaults())
+                    .withOptions(saved.rule().options());
+            environment
+                    .cluster()
+                    .changeBucket(
+                            bucket, now -> FollowRule.in(now, backup.name()).isPresent() ? now : mirror.addTo(now));
+        }
+    }
+
+    private void restore(String bucket, RestoreSources.Copies copies, Layer layer) throws IOException {
+        var unused = environment.findOrCreate(bucket);
         long beganNanos = clock.nanoTime();
+        Target source = copies.target();
         String subject = subjectOf(bucket, source);
         tell("restoring " + subject);
         try (TargetLink link = environment.links().apply(source);
-                SiteCopy copy = new SiteCopy(
-                        environment.cluster(), bucket, environment.sites().open(link, bucket), link)) {
+                SiteCopy plain = new SiteCopy(
+                        environment.cluster(), bucket, environment.sites().open(link, copies.place()), link)) {
+            SiteCopy copy = copies.settings()
+                            .equals(copies.claim().orElseThrow().bucket().settings())
+                    ? plain
+                    : (SiteCopy) plain.withSettings(copies.settings());
             boolean isOwn = plan.backup().equals(Optional.of(source));
             RestorePass pass = new WholeRestore(
                             copy, subject, layer, isOwn, plan.restoreWithout(), record.problem(), this::report)
                     .run();
-            if (isOwn) {
-                adopt(copy, source, bucket);
+            if (isOwn && plan.covers(bucket)) {
+                adopt(copy);
             }
             log.info(
                     "restored {} in {} ms: {}{}",
@@ -115,13 +197,10 @@ final class ClusterRestore {
     }
 
     /** The restore has just compared each file, and another cluster may have taken the backup since it began. */
-    private void adopt(SiteCopy copy, Target target, String bucket) throws IOException {
-        if (!new RestoreSources(plan, environment).holdsOwnBackup(target, bucket)) {
-            throw new OperatorNeededException("the backup has vanished from the target");
-        }
-        Optional<String> predecessor = host.returnedPredecessor();
-        if (predecessor.isPresent()) {
-            throw new OperatorNeededException(predecessor.get());
+    private void adopt(SiteCopy copy) throws IOException {
+        String refusal = CatalogUpdate.of(plan, environment, own).renew().refusal();
+        if (!refusal.isEmpty()) {
+            throw new OperatorNeededException(refusal);
         }
         requireLease();
         copy.ownedBy(plan.ownerTags()).adopt(InnerCopy.Adoption.COMPARED, finding -> {}, report -> {});

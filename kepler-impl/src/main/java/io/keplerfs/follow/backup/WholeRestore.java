@@ -34,7 +34,7 @@ record WholeRestore(
         Consumer<Supplier<String>> progress) {
     private static final Logger log = LoggerFactory.getLogger(WholeRestore.class);
 
-    /** What a target adds to a bucket. See {@link RestoreSources#baseOf}. */
+    /** What a target adds to a bucket. See {@link RestoreSources.Source}. */
     enum Layer {
         ONLY,
         BASE,

@@ -43,7 +43,7 @@ public record ClusterConfig(
 
     /** A mirror or a webhook. */
     public record Follower(String target, Mirrors.Rule rule) {
-        static Follower of(FollowRule stored) {
+        public static Follower of(FollowRule stored) {
             return new Follower(stored.target(), new Mirrors.Rule(stored.kind(), stored.paused(), stored.options()));
         }
 
@@ -64,9 +64,7 @@ public record ClusterConfig(
 
     /** Reads the keys first. A caller who may read those also sees every setting, which a gateway hides from others without an error. */
     public static ClusterConfig of(KeplerCluster cluster, Instant now) throws KeplerException {
-        List<AccessKeys.Created> keys = ClusterAdmin.of(cluster).accessKeys().export().stream()
-                .sorted(Comparator.comparing(one -> one.key().createdAt()))
-                .toList();
+        List<AccessKeys.Created> keys = keysOf(cluster);
         List<BucketConfig> buckets = new ArrayList<>();
         for (Map.Entry<String, Quota> listed : quotasOf(cluster).entrySet()) {
             // A listing leaves out long settings, so each bucket is read by itself.
@@ -83,7 +81,21 @@ public record ClusterConfig(
         return new ClusterConfig(idOf(cluster), now.truncatedTo(ChronoUnit.MILLIS), List.copyOf(buckets), keys);
     }
 
-    static UUID idOf(KeplerCluster cluster) throws KeplerException {
+    public List<String> bucketsMirroredTo(String target) {
+        return buckets.stream()
+                .filter(bucket -> bucket.followers.stream().anyMatch(one -> one.target.equals(target)))
+                .map(BucketConfig::name)
+                .toList();
+    }
+
+    /** The oldest first. */
+    public static List<AccessKeys.Created> keysOf(KeplerCluster cluster) throws KeplerException {
+        return ClusterAdmin.of(cluster).accessKeys().export().stream()
+                .sorted(Comparator.comparing(one -> one.key().createdAt()))
+                .toList();
+    }
+
+    public static UUID idOf(KeplerCluster cluster) throws KeplerException {
         return cluster.status()
                 .clusterId()
                 .orElseThrow(() ->

@@ -378,7 +378,7 @@ record ConfigApply(
         return stays;
     }
 
-    private static AccessKeyOptions optionsOf(AccessKey key) {
+    static AccessKeyOptions optionsOf(AccessKey key) {
         return new AccessKeyOptions(
                 Optional.of(key.name()),
                 Optional.of(key.rights()),

@@ -29,11 +29,11 @@ import java.util.UUID;
  * <p>The values are those of the HTTP API. A reader ignores unknown fields, so a field that restricts anything needs a
  * new format. The fixture is {@code config/format-1.config}.
  */
-final class ConfigJson {
+public final class ConfigJson {
     private static final Codec<Follower> FOLLOWER = object(json -> new Follower(
             json.field("target", Follower::target, TEXT), json.field("rule", Follower::rule, MirrorJson.RULE)));
 
-    private static final Codec<BucketConfig> BUCKET = object(json -> new BucketConfig(
+    public static final Codec<BucketConfig> BUCKET = object(json -> new BucketConfig(
             new BucketInfo(
                     json.field("name", BucketConfig::name, TEXT),
                     json.field("createdAt", bucket -> bucket.info().createdAt(), TIME),
@@ -44,7 +44,7 @@ final class ConfigJson {
             json.field("quota", BucketConfig::quota, UsageJson.QUOTA),
             json.field("followers", BucketConfig::followers, FOLLOWER.list())));
 
-    private static final Codec<AccessKeys.Created> KEY = object(json -> new AccessKeys.Created(
+    static final Codec<AccessKeys.Created> KEY = object(json -> new AccessKeys.Created(
             json.field("key", AccessKeys.Created::key, AccessJson.KEY),
             json.field("secret", AccessKeys.Created::secret, TEXT)));
 

@@ -3,6 +3,10 @@ package io.keplerfs.follow.targets;
 import java.io.InterruptedIOException;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
 
 /** Supplies time to followers, so that a simulation can choose it. Thread-safe. */
 public interface FollowClock {
@@ -27,6 +31,15 @@ public interface FollowClock {
         } catch (InterruptedException interrupt) {
             Thread.currentThread().interrupt();
             throw new InterruptedIOException("the call was interrupted");
+        }
+    }
+
+    /** As {@link #pause}, but returns as soon as the event has ended in any way. */
+    default void pauseUntil(CompletableFuture<?> event, Duration atMost) throws InterruptedException {
+        try {
+            event.get(atMost.toNanos(), TimeUnit.NANOSECONDS);
+        } catch (ExecutionException | TimeoutException over) {
+            // The caller asks the event if it needs to know.
         }
     }
 

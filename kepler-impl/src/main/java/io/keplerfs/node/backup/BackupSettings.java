@@ -70,7 +70,7 @@ public record BackupSettings(KeplerOptions options, Map<String, Target> targets,
                             + " is this cluster's own. Set one (CLUSTER_SECRET, clusterSecret)");
         }
         return Optional.of(new BackupPlan(
-                covered(),
+                named(),
                 backup,
                 source,
                 options.restoreWithout(),
@@ -78,7 +78,7 @@ public record BackupSettings(KeplerOptions options, Map<String, Target> targets,
                 secrets));
     }
 
-    private List<String> covered() {
+    private List<String> named() {
         return Stream.concat(options.buckets().stream(), options.backupBuckets().stream())
                 .distinct()
                 .toList();
@@ -86,7 +86,7 @@ public record BackupSettings(KeplerOptions options, Map<String, Target> targets,
 
     private Target target(String setting, String name) {
         Target target = targets.get(name);
-        List<String> buckets = covered();
+        List<String> buckets = named();
         String start = setting + " is '" + name + "', but ";
         if (target == null) {
             throw new IllegalArgumentException(start + "this node has "
@@ -96,19 +96,13 @@ public record BackupSettings(KeplerOptions options, Map<String, Target> targets,
                     + ". Declare it as docs/operating/backup.md shows");
         } else if (target.kind() == Target.Kind.WEBHOOK) {
             throw new IllegalArgumentException(start + "that target is a webhook, which holds no files");
-        } else if (buckets.isEmpty()) {
+        } else if (buckets.isEmpty() && target.bucket().isEmpty()) {
             throw new IllegalArgumentException(
-                    start
-                            + "it covers only the buckets in INITIAL_BUCKETS (buckets), which is empty, and in BACKUP_BUCKETS (backupBuckets), which is empty too");
-        } else if (target.bucket().isPresent() && buckets.size() > 1) {
+                    start + "that target names no bucket for the backup. Give it the field 'bucket'");
+        } else if (!buckets.isEmpty() && buckets.stream().noneMatch(target::allows)) {
             throw new IllegalArgumentException(
-                    start + "each of the buckets " + String.join(", ", buckets)
-                            + " needs its own bucket at the target. Remove the field 'bucket' of the target, and create buckets with these names there."
-                            + " An existing backup does not move with that, so first read docs/operating/backup.md#several-buckets");
+                    start + "the field 'buckets' of that target lacks " + String.join(", ", buckets));
         }
-        buckets.stream().filter(bucket -> !target.allows(bucket)).findFirst().ifPresent(bucket -> {
-            throw new IllegalArgumentException(start + "the field 'buckets' of that target lacks " + bucket);
-        });
         return target;
     }
 }

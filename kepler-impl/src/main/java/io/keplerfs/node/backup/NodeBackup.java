@@ -3,11 +3,14 @@ package io.keplerfs.node.backup;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
+import io.keplerfs.PreconditionFailedException;
 import io.keplerfs.base.async.Loop;
 import io.keplerfs.files.context.CallGate;
 import io.keplerfs.follow.backup.BackupEnvironment;
+import io.keplerfs.follow.backup.BackupKeeper;
 import io.keplerfs.follow.backup.BackupPlan;
 import io.keplerfs.follow.backup.BackupSetup;
+import io.keplerfs.follow.backup.OwnCluster;
 import io.keplerfs.follow.backup.RestoreRecord;
 import io.keplerfs.follow.mirror.SourceNode.BackupOwner;
 import io.keplerfs.spi.Store;
@@ -33,13 +36,8 @@ public final class NodeBackup {
         /** For a node without a registry. */
         Predecessors UNKNOWN = new Predecessors() {};
 
-        /** See {@link BackupSetup.Host#predecessor}. */
-        default Optional<String> reasonToWait() {
-            return Optional.empty();
-        }
-
-        /** See {@link BackupSetup.Host#returnedPredecessor}. */
-        default Optional<String> returned() {
+        /** See {@link OwnCluster#memory}. */
+        default Optional<OwnCluster.Memory> memory() {
             return Optional.empty();
         }
 
@@ -57,7 +55,10 @@ public final class NodeBackup {
     private final RestoreTurn turn;
     private final CallGate gate;
     private volatile Optional<RestoreRecord> restore = Optional.empty();
-    private volatile String lackOfMirrors = "";
+    private final OwnCluster facts;
+    private final BackupKeeper keeper;
+    private volatile Predecessors predecessors = Predecessors.UNKNOWN;
+    private volatile boolean hasOrderToAdopt;
 
     @GuardedBy("this")
     private Stay stay;
@@ -81,6 +82,44 @@ public final class NodeBackup {
                 .join();
         this.stay = new Stay(hasServed, new CompletableFuture<>());
         this.gate = new CallGate(loop, hasServed ? Optional.empty() : Optional.of(UNDECIDED));
+        this.facts = new ClusterFacts(turn.self(), turn.members(), turn.views()) {
+            @Override
+            public boolean isOpen() {
+                return !keepsCallsOut();
+            }
+
+            @Override
+            public Optional<Memory> memory() {
+                return predecessors.memory();
+            }
+
+            @Override
+            public boolean hasOrderToAdopt() {
+                return hasOrderToAdopt;
+            }
+        };
+        this.keeper = new BackupKeeper(plan, facts, loop.time()::millis);
+    }
+
+    /** Discovery is built after the backup, because it asks the backup whether a cluster may be founded. Call it before the node starts. */
+    public void follow(Predecessors known) {
+        predecessors = known;
+    }
+
+    public BackupKeeper keeper() {
+        return keeper;
+    }
+
+    /** See {@link io.keplerfs.admin.NodeAdmin#adoptBackup}. */
+    public void orderAdoption() throws PreconditionFailedException {
+        if (plan.backup().isEmpty() || !keepsCallsOut()) {
+            throw new PreconditionFailedException(
+                    "this node waits for no backup. A cluster that has files adopts one with 'kepler mirror adopt'");
+        }
+        log.info(
+                "an operator has told this node to adopt the backup at {}",
+                plan.backup().get().name());
+        hasOrderToAdopt = true;
     }
 
     public BackupPlan plan() {
@@ -98,83 +137,76 @@ public final class NodeBackup {
 
     /** Empty if the node only restores. */
     public Optional<BackupOwner> owner() {
-        return plan.backup().map(target -> new BackupOwner(target.name(), plan::ownerTags, RestoreRecord::keptCopies));
+        return plan.backup()
+                .map(target ->
+                        new BackupOwner(target.name(), plan::ownerTags, keeper::refusal, RestoreRecord::keptCopies));
     }
 
     /** Whether this cluster has restored the backup of that one. */
     public boolean hasReplaced(UUID cluster) {
-        return restore.filter(record -> record.replaces().contains(cluster)).isPresent();
+        return keeper.succeeds(cluster)
+                || restore.filter(record -> record.replaces().contains(cluster)).isPresent();
     }
 
     /** What health says besides the state of the mirrors. Without the causes, it names no file. */
     public List<String> problems(boolean withCauses) {
         List<String> problems =
-                Stream.of(lackOfMirrors).filter(text -> !text.isEmpty()).toList();
+                Stream.of(keeper.problem()).filter(text -> !text.isEmpty()).toList();
         return withCauses || problems.isEmpty()
                 ? problems
                 : List.of("the backup or its restore has a problem, which the log names");
     }
 
     /**
-     * Blocks until the node serves and the mirrors are declared.
+     * Blocks until the node serves.
      *
      * @return completes when the node has {@linkplain #leaveCluster left its cluster}. Then call this method again
      */
-    public CompletableFuture<Boolean> setUp(BackupEnvironment environment, Predecessors predecessors)
-            throws InterruptedException {
+    public CompletableFuture<Boolean> setUp(BackupEnvironment environment) throws InterruptedException {
         Stay own = currentStay();
-        new BackupSetup(plan, environment, new BackupSetup.Host() {
-                    @Override
-                    public void waitsBecause(String reason) {
-                        during(own, () -> gate.explain(reason));
-                    }
-
-                    @Override
-                    public void open(Optional<RestoreRecord> ended) {
-                        during(own, () -> {
-                            restore = ended;
-                            gate.open();
-                            if (!own.hasServed) {
-                                rememberServing(true);
+        new BackupSetup(
+                        plan,
+                        environment,
+                        new BackupSetup.Host() {
+                            @Override
+                            public void waitsBecause(String reason) {
+                                during(own, () -> gate.explain(reason));
                             }
-                        });
-                    }
 
-                    @Override
-                    public void lacksMirrors(String reason) {
-                        during(own, () -> lackOfMirrors = reason);
-                    }
+                            @Override
+                            public void open(Optional<RestoreRecord> ended) {
+                                during(own, () -> {
+                                    restore = ended;
+                                    gate.open();
+                                    keeper.wake();
+                                    if (!own.hasServed) {
+                                        rememberServing(true);
+                                    }
+                                });
+                            }
 
-                    @Override
-                    public boolean hasLeftCluster() {
-                        return own.left.isDone();
-                    }
+                            @Override
+                            public boolean hasLeftCluster() {
+                                return own.left.isDone();
+                            }
 
-                    @Override
-                    public Optional<String> predecessor() {
-                        return predecessors.reasonToWait();
-                    }
+                            @Override
+                            public boolean isClusterForming() {
+                                return turn.isClusterForming();
+                            }
 
-                    @Override
-                    public Optional<String> returnedPredecessor() {
-                        return predecessors.returned();
-                    }
+                            @Override
+                            public List<UUID> formerClusters() {
+                                return predecessors.withFiles();
+                            }
 
-                    @Override
-                    public boolean isClusterForming() {
-                        return turn.isClusterForming();
-                    }
-
-                    @Override
-                    public List<UUID> formerClusters() {
-                        return predecessors.withFiles();
-                    }
-
-                    @Override
-                    public String wayToForget() {
-                        return predecessors.wayToForget();
-                    }
-                })
+                            @Override
+                            public String wayToForget() {
+                                return predecessors.wayToForget();
+                            }
+                        },
+                        facts,
+                        keeper)
                 .run(own.hasServed);
         return own.left;
     }
@@ -190,10 +222,11 @@ public final class NodeBackup {
             stay = new Stay(false, new CompletableFuture<>());
             gate.close(UNDECIDED);
             restore = Optional.empty();
-            lackOfMirrors = "";
+            hasOrderToAdopt = false;
             rememberServing(false);
         }
         ended.left.complete(true);
+        keeper.wake();
     }
 
     private synchronized Stay currentStay() {

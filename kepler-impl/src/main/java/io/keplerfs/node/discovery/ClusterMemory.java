@@ -7,6 +7,9 @@ import io.keplerfs.base.notes.ReservedNotes;
 import io.keplerfs.cluster.repair.context.RegisterPage;
 import io.keplerfs.cluster.view.ClusterFounding;
 import io.keplerfs.cluster.view.Views;
+import io.keplerfs.follow.backup.BackupKeeper;
+import io.keplerfs.follow.backup.Lineage;
+import io.keplerfs.follow.backup.OwnCluster;
 import io.keplerfs.inner.UploadPath;
 import io.keplerfs.node.backup.NodeBackup;
 import io.keplerfs.spi.RegisterKey;
@@ -23,7 +26,6 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
-import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -56,8 +58,8 @@ final class ClusterMemory implements SeedHistory.Node, ClusterFounding.Registry,
     private volatile boolean hasFiles;
     private volatile RegisterKey cursor = BEFORE_FILES;
 
-    /** The addresses whose rows this node has seen expired while it waited for a restore. */
-    private final Set<String> expired = ConcurrentHashMap.newKeySet();
+    /** The statement that lets an empty cluster restore also deletes the proof that the backup belongs to this environment. */
+    private final Set<UUID> everRemembered = ConcurrentHashMap.newKeySet();
 
     /** Confined to the loop. */
     private String logged = "";
@@ -66,9 +68,8 @@ final class ClusterMemory implements SeedHistory.Node, ClusterFounding.Registry,
      * What a node with a backup knows besides.
      *
      * @param isAutomatic whether an empty cluster takes the place of a remembered one without an operator
-     * @param isOurs whether the node at a gossip address belongs to this cluster, or waits with this node for one
      */
-    record Succession(NodeBackup backup, boolean isAutomatic, Predicate<String> isOurs) {}
+    record Succession(NodeBackup backup, boolean isAutomatic) {}
 
     ClusterMemory(
             Loop loop,
@@ -99,16 +100,8 @@ final class ClusterMemory implements SeedHistory.Node, ClusterFounding.Registry,
             log.error("{}", problem);
         }
         logged = problem;
-        noteExpiredRows();
+        everRemembered.addAll(history.last().clusters());
         loop.when(lookForFiles(), (done, failure) -> loop.schedule(LOOK_EVERY, () -> look(startedNanos)));
-    }
-
-    private void noteExpiredRows() {
-        if (succession.flatMap(known -> known.backup().gate().obstacle()).isPresent()) {
-            history.last().otherAddresses().stream()
-                    .filter(address -> !history.recentAddresses().contains(address))
-                    .forEach(expired::add);
-        }
     }
 
     /** Looks for a file now. A disk that fails or hangs holds the caller for a second at most. Not on the loop. */
@@ -162,8 +155,27 @@ final class ClusterMemory implements SeedHistory.Node, ClusterFounding.Registry,
     }
 
     @Override
+    public List<String> furtherAddresses() {
+        return outlook().addresses();
+    }
+
+    @Override
+    public Optional<String> backupToRemember(Optional<String> remembered) {
+        Optional<Lineage> known = remembered.flatMap(Lineage::parse);
+        return succession
+                .flatMap(own -> own.backup().keeper().lineage())
+                .filter(own -> known.filter(other -> other.continues(own)).isEmpty())
+                .map(Lineage::toString);
+    }
+
+    private BackupKeeper.Outlook outlook() {
+        return succession.map(known -> known.backup().keeper().outlook()).orElse(BackupKeeper.Outlook.CLEAR);
+    }
+
+    @Override
     public boolean isOutdated(String address) {
-        return history.last().otherAddresses().contains(address);
+        return history.last().otherAddresses().contains(address)
+                || furtherAddresses().contains(address);
     }
 
     @Override
@@ -178,9 +190,10 @@ final class ClusterMemory implements SeedHistory.Node, ClusterFounding.Registry,
 
     @Override
     public Optional<String> veto() {
-        if (succession.filter(Succession::isAutomatic).isPresent()) {
-            return others().flatMap(any -> reasonToWait())
-                    .map(why -> "this node founds no cluster and restores no backup, because " + why);
+        BackupKeeper.Outlook outlook = outlook();
+        if (succession.filter(Succession::isAutomatic).isPresent()
+                || outlook.copied().containsAll(withFiles())) {
+            return outlook.reasonToWait();
         }
         return others().map(
                         others -> "this node has an empty data directory, and founds no cluster, because " + others);
@@ -198,26 +211,9 @@ final class ClusterMemory implements SeedHistory.Node, ClusterFounding.Registry,
     }
 
     @Override
-    public Optional<String> reasonToWait() {
-        return reasonToWaitFor(address -> true);
-    }
-
-    /** Other fresh rows may be those of new instances that have died, which must not delay a restore. */
-    @Override
-    public Optional<String> returned() {
-        return reasonToWaitFor(expired::contains);
-    }
-
-    private Optional<String> reasonToWaitFor(Predicate<String> counts) {
-        List<String> silent = history.recentAddresses().stream()
-                .filter(counts)
-                .filter(succession.orElseThrow().isOurs().negate())
-                .limit(MOST_NAMED)
-                .toList();
-        return silent.isEmpty()
-                ? Optional.empty()
-                : Optional.of("nodes of the former cluster may still run at " + String.join(", ", silent)
-                        + ". This node goes on when they answer, or have renewed no row for two minutes");
+    public Optional<OwnCluster.Memory> memory() {
+        everRemembered.addAll(history.last().clusters());
+        return Optional.of(new OwnCluster.Memory(history.backup().flatMap(Lineage::parse), Set.copyOf(everRemembered)));
     }
 
     @Override

@@ -7,7 +7,6 @@ import io.keplerfs.cluster.rpc.Rpc;
 import io.keplerfs.cluster.view.ClusterEntry;
 import io.keplerfs.cluster.view.ClusterFounding;
 import io.keplerfs.cluster.view.NonOwnerEntry;
-import io.keplerfs.cluster.view.Ownership;
 import io.keplerfs.cluster.view.ViewMember;
 import io.keplerfs.cluster.view.ViewProposer;
 import io.keplerfs.cluster.view.Views;
@@ -15,13 +14,9 @@ import io.keplerfs.node.backup.NodeBackup;
 import io.keplerfs.spi.MemberInfo;
 import io.keplerfs.spi.Membership;
 import io.keplerfs.spi.Store;
-import io.keplerfs.text.HostText;
 import io.keplerfs.values.Disks;
-import io.keplerfs.values.MemberState;
-import io.keplerfs.values.NodeId;
 import java.util.List;
 import java.util.Optional;
-import java.util.Set;
 import java.util.function.Supplier;
 
 /** Chooses how a node enters its cluster, and keeps that entry. Thread-safe. */
@@ -74,24 +69,10 @@ public final class Discovery {
                 views,
                 registry.history(),
                 registry.canChooseFounder() && settings.expectedNodes() == 0,
-                backup.map(known -> new ClusterMemory.Succession(known, hasTemporaryDisks, this::isOurs)));
+                backup.map(known -> new ClusterMemory.Succession(known, hasTemporaryDisks)));
+        backup.ifPresent(known -> known.follow(own));
         registry.history().follow(own);
         return own;
-    }
-
-    /** Whether the node at this gossip address is one of this cluster, or answers while this node has no cluster yet. */
-    private boolean isOurs(String address) {
-        Set<NodeId> ofViews = views.ownership().map(Ownership::allMembers).orElse(Set.of());
-        return membership.members().stream()
-                        .filter(member -> member.state() == MemberState.ALIVE || ofViews.contains(member.id()))
-                        .map(member -> HostText.seed(
-                                HostText.bracketed(member.address().host()) + ":"
-                                        + member.address().gossipPort()))
-                        .anyMatch(address::equals)
-                || (views.ownership().isEmpty()
-                        && membership.seeds().stream()
-                                .anyMatch(seed -> seed.address().equals(address)
-                                        && seed.node().isPresent()));
     }
 
     /**
@@ -144,10 +125,6 @@ public final class Discovery {
     /** Names the other clusters with files that the registry remembers. Empty if there is none. */
     public String warning() {
         return memory.map(ClusterMemory::warning).orElse("");
-    }
-
-    public NodeBackup.Predecessors predecessors() {
-        return memory.map(NodeBackup.Predecessors.class::cast).orElse(NodeBackup.Predecessors.UNKNOWN);
     }
 
     /** Lets a closing node tell its registry of a file that it has stored a moment ago. Waits for the disk. */

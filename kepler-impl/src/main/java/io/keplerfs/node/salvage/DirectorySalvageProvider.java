@@ -69,13 +69,18 @@ public final class DirectorySalvageProvider implements SalvageProvider {
 
     @Override
     public MirrorCopy openCopy(KeplerCluster cluster, String bucket, Target target) throws IOException {
+        return openCopy(cluster, bucket, List.of(), target);
+    }
+
+    private static InnerCopy openCopy(KeplerCluster cluster, String bucket, List<String> neighbours, Target target)
+            throws IOException {
         RequiredLibraries.check();
         try {
             OptionalLibrary.requireFor(target);
         } catch (IllegalStateException missing) {
             throw new IOException(missing.getMessage(), missing);
         }
-        return Sites.copyOf(cluster, bucket, linkTo(target, "mirror"));
+        return Sites.copyOf(cluster, bucket, neighbours, linkTo(target, "mirror"));
     }
 
     @Override
@@ -134,7 +139,7 @@ public final class DirectorySalvageProvider implements SalvageProvider {
     private ConfigBackup backupOf(ClusterConfig config) {
         return new SavedConfig(
                 config,
-                (cluster, bucket, target) -> (InnerCopy) openCopy(cluster, bucket, target),
+                (cluster, bucket, target) -> openCopy(cluster, bucket, config.bucketsMirroredTo(target.name()), target),
                 new MachineClock(System::currentTimeMillis),
                 new SecureRandom());
     }

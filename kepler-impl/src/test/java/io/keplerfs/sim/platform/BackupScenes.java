@@ -12,10 +12,10 @@ final class BackupScenes {
     /** A kill may lose the writes of this time. The lease of a dead sender takes 11 s of it. */
     private static final Duration LAG = Duration.ofSeconds(15);
 
-    /** Two minutes, less the 30 s between two renewals of a row. */
-    private static final Duration PREDECESSOR_MAY_RUN = Duration.ofSeconds(88);
+    /** The three minutes of the lease, less the minute between two renewals and the pause of a member. */
+    private static final Duration PREDECESSOR_MAY_RUN = Duration.ofSeconds(100);
 
-    /** The rows of the dead take two minutes, and an outage of the database may add two more. */
+    /** The lease of the dead takes three minutes, and an outage of the database may add two more. */
     private static final Duration RESTORED_WITHIN = Duration.ofMinutes(5);
 
     private final PlatformRun run;
@@ -116,7 +116,7 @@ final class BackupScenes {
     }
 
     /** All machines vanish at once. */
-    void killAll(List<Instance> old, boolean areRowsFresh) {
+    void killAll(List<Instance> old) {
         loseAll(old);
         long fetched = offsite.fetchedFiles();
         List<Instance> empty = startEmpty(old.size());
@@ -125,7 +125,7 @@ final class BackupScenes {
             followAdvice(empty.get(0));
         }
         world.pass(PREDECESSOR_MAY_RUN.minusNanos(world.loop.nowNanos() - judge.lastKillNanos()));
-        if (areRowsFresh && offsite.fetchedFiles() > fetched) {
+        if (offsite.fetchedFiles() > fetched) {
             judge.broken("the restore has begun while the former cluster may still run");
         }
         judge.law = Law.RESTORE;

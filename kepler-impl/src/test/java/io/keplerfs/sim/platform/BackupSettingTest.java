@@ -7,6 +7,7 @@ import io.keplerfs.Bucket;
 import io.keplerfs.FileInfo;
 import io.keplerfs.NotFoundException;
 import io.keplerfs.UnavailableException;
+import io.keplerfs.follow.mirror.SiteKeys;
 import io.keplerfs.sim.Seeds;
 import io.keplerfs.sim.platform.InstanceBackup.Settings;
 import io.keplerfs.sim.platform.PlatformPlan.Step;
@@ -74,7 +75,7 @@ class BackupSettingTest {
                 .toList();
     }
 
-    /** Stops all instances, and then starts empty ones in the changed world. They must wait, refuse calls, and write nothing. */
+    /** Stops all instances, and then starts empty ones in the changed world. They must wait, refuse calls, and write no copy. */
     private static String reasonToWaitAfter(PlatformRun run, Runnable change) {
         BackupScenes scenes = new BackupScenes(run);
         scenes.stopAll(run.platform.wanted());
@@ -87,7 +88,9 @@ class BackupSettingTest {
         assertThat(empty).noneMatch(Instance::isReady);
         assertThat(run.world.failureOf(call(empty.get(1), bucket -> bucket.putAsync("early", new byte[1]))))
                 .containsInstanceOf(UnavailableException.class);
-        assertThat(writesSince(run, requests)).isEmpty();
+        assertThat(writesSince(run, requests))
+                .allMatch(request ->
+                        request.key().equals(SiteKeys.CATALOG) || request.key().startsWith(SiteKeys.LEASES));
         return reason;
     }
 
@@ -402,7 +405,7 @@ class BackupSettingTest {
             int requests = run.offsite().requests.size();
             run.world.pass(Duration.ofSeconds(59));
 
-            assertThat(any(run).askForHealth().reason()).contains("is stopped", "the target holds the mirror of");
+            assertThat(any(run).askForHealth().reason()).contains("is stopped", "holds the backup of the cluster");
             assertThat(writesSince(run, requests)).isEmpty();
         });
     }
@@ -503,19 +506,17 @@ class BackupSettingTest {
             }
             run.world.pass(Duration.ofMinutes(4));
 
-            assertThat(added.get(0).askForHealth().reason()).contains("nodes of the former cluster may still run");
+            assertThat(added.get(0).askForHealth().reason()).contains("holds the lease of the backup");
             assertThat(run.offsite().fetchedFiles()).isZero();
             run.world.network().heal();
         });
     }
 
     @Test
-    void aClusterThatRenewsItsRowsDuringTheRestoreKeepsItsBackup() {
+    void aClusterWithoutDatabaseAndNetworkKeepsItsBackup() {
         PlatformRun.check(temporary(), run -> {
             List<Instance> old = run.platform.wanted();
             run.traffic.pause();
-            run.judge.beginOutage();
-            run.judge.expectSecondCluster();
             run.platform.database.changePassword();
             run.world.pass(Duration.ofSeconds(150));
             Instance added = run.platform.start();
@@ -523,16 +524,12 @@ class BackupSettingTest {
                 run.world.network().cut(one.machine(), added.machine());
                 run.world.network().cut(added.machine(), one.machine());
             }
-            run.world.loop.runUntil(() -> run.offsite().fetchedFiles() > 0, Duration.ofMinutes(2));
-            // The outage of the target stands for a restore that takes longer than the renewal of a row.
-            run.offsite().isDown = true;
+            run.world.pass(Duration.ofMinutes(4));
+
+            assertThat(added.askForHealth().reason()).contains("holds the lease of the backup");
+            assertThat(run.offsite().fetchedFiles()).isZero();
+
             run.platform.database.mend();
-            run.world.pass(Duration.ofSeconds(70));
-            run.offsite().isDown = false;
-            run.world.pass(Duration.ofSeconds(90));
-
-            assertThat(added.askForHealth().reason()).contains("nodes of the former cluster may still run");
-
             run.world.network().heal();
             run.judge.awaitRest();
             done(run, old.get(0), bucket -> bucket.putAsync("late", new byte[1]));

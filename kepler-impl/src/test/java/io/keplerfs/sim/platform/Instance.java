@@ -273,7 +273,9 @@ final class Instance extends WholeNode {
                         CompletableFuture.allOf(requests.toArray(CompletableFuture<?>[]::new))
                                 .exceptionally(failed -> null),
                         life().elapsed(REQUESTS_END_WITHIN)))
-                .thenComposeAsync(idle -> leave(), life()::execute);
+                .thenComposeAsync(idle -> leave(), life()::execute)
+                .thenCompose(left ->
+                        backup.map(InstanceBackup::release).orElseGet(() -> CompletableFuture.completedFuture(null)));
         life().when(closed, (done, failure) -> {
             if (failure != null) {
                 world.violation("a stop has failed: " + Throwables.getStackTraceAsString(failure));
@@ -356,6 +358,10 @@ final class Instance extends WholeNode {
     /** Whether its restore has ended, if it has had one. */
     boolean servesFiles() {
         return backup.filter(InstanceBackup::isOpen).isPresent();
+    }
+
+    void orderAdoption() {
+        backup.orElseThrow().orderAdoption();
     }
 
     boolean isStopping() {

@@ -1,6 +1,7 @@
 package io.keplerfs.sim.platform;
 
 import com.google.common.base.Throwables;
+import io.keplerfs.PreconditionFailedException;
 import io.keplerfs.base.encryption.WrappingKeys;
 import io.keplerfs.files.EmbeddedCluster;
 import io.keplerfs.follow.MirrorAdmin;
@@ -8,6 +9,7 @@ import io.keplerfs.follow.backup.BackupEnvironment;
 import io.keplerfs.follow.backup.BackupPlan;
 import io.keplerfs.follow.mirror.MirrorDelivery;
 import io.keplerfs.follow.mirror.SourceNode;
+import io.keplerfs.follow.mirror.StoredPlace;
 import io.keplerfs.node.NodeParts;
 import io.keplerfs.node.backup.NodeBackup;
 import io.keplerfs.node.backup.NodeTargets;
@@ -44,7 +46,8 @@ final class InstanceBackup {
         }
     }
 
-    private static final Target OF_PRODUCTION = Target.kepler("production", "http://offsite:3000", "key", "secret");
+    private static final Target OF_PRODUCTION =
+            Target.kepler("production", "http://offsite:3000", "key", "secret").withBucket(World.BUCKET);
 
     private final World world;
     private final Offsite offsite;
@@ -53,6 +56,8 @@ final class InstanceBackup {
     private final NodeParts parts;
     private final NodeBackup backup;
     private final SimFollowers followers;
+    private Optional<BackupEnvironment> environment = Optional.empty();
+    private CompletableFuture<?> keeper = CompletableFuture.completedFuture(true);
 
     InstanceBackup(PlatformRun run, Instance instance, Settings settings, NodeParts parts) {
         this.world = run.world;
@@ -64,18 +69,21 @@ final class InstanceBackup {
         followers = new SimFollowers(world.threads, World.BUCKET, this::failed);
         followers.ttl = Duration.ofSeconds(10);
         followers.releasesLeases = true;
+        followers.followsAllBuckets = true;
     }
 
     static NodeTargets targetsOf(Settings settings, List<String> restoreWithout) {
         BackupPlan plan = new BackupPlan(
                 List.of(World.BUCKET),
-                settings.bucketAtTarget.map(any -> Offsite.TARGET),
+                settings.bucketAtTarget.map(Offsite.TARGET::withBucket),
                 Optional.of(OF_PRODUCTION).filter(any -> settings.restoresFromProduction),
                 restoreWithout,
                 "shop",
                 () -> new Keyring(settings.secrets));
         return new NodeTargets(
-                Map.of(Offsite.TARGET.name(), Offsite.TARGET), MirrorAdmin.Trials.NONE, Optional.of(plan));
+                Map.of(Offsite.TARGET.name(), plan.backup().orElse(Offsite.TARGET)),
+                MirrorAdmin.Trials.NONE,
+                Optional.of(plan));
     }
 
     private void failed(Throwable bug) {
@@ -96,40 +104,73 @@ final class InstanceBackup {
                         .orElse(0L),
                 new WrappingKeys(Optional.empty(), new SplittableRandom(1)),
                 backup.owner());
-        settings.bucketAtTarget.ifPresent(copy -> followers.start(
-                instance,
-                Offsite.TARGET,
-                (cluster, bucket, rule, link) -> new MirrorDelivery(
-                        cluster, bucket, rule.mirrorOptions(), offsite.open(instance, copy), link, source)));
-        BackupEnvironment environment = new BackupEnvironment(
+        backup.plan()
+                .backup()
+                .ifPresent(target -> followers.start(
+                        instance,
+                        target,
+                        (cluster, bucket, rule, link) -> new MirrorDelivery(
+                                cluster,
+                                bucket,
+                                rule.mirrorOptions(),
+                                offsite.open(instance, new StoredPlace(cluster, target, bucket.name()).read()),
+                                link,
+                                source)));
+        BackupEnvironment own = new BackupEnvironment(
                 threads.blocking(files),
                 name -> threads.ended(files.newestBucketInfo(name)),
+                () -> threads.ended(files.quotasOfBuckets()),
                 instance.name(),
                 followers.clockOf(instance.life()),
                 target -> followers.linkOf(instance.life(), target),
-                (link, bucket) -> offsite.open(
-                        instance,
-                        link.target().equals(OF_PRODUCTION) ? World.BUCKET : settings.bucketAtTarget.orElseThrow()),
+                (link, place) -> offsite.open(instance, place),
                 followers::holdWhile);
-        setUp(environment);
+        environment = Optional.of(own);
+        setUp(own);
+        keeper = onThread(() -> {
+            backup.keeper().run(own);
+            return true;
+        });
+    }
+
+    private CompletableFuture<?> onThread(SimThreads.Work<Boolean> work) {
+        return world.threads.start(instance.life(), work).whenComplete((done, failure) -> {
+            if (failure instanceof Exception && !(failure instanceof InterruptedException)) {
+                failed(failure);
+            }
+        });
     }
 
     private void setUp(BackupEnvironment environment) {
-        world.threads
-                .start(
-                        instance.life(),
-                        () -> backup.setUp(environment, parts.discovery().predecessors()))
-                .whenComplete((left, failure) -> {
-                    if (failure == null) {
-                        instance.life().when(left, (done, never) -> setUp(environment));
-                    } else if (failure instanceof Exception) {
-                        failed(failure);
-                    }
-                });
+        world.threads.start(instance.life(), () -> backup.setUp(environment)).whenComplete((left, failure) -> {
+            if (failure == null) {
+                instance.life().when(left, (done, never) -> setUp(environment));
+            } else if (failure instanceof Exception) {
+                failed(failure);
+            }
+        });
     }
 
     /** Completes when the mirror has released its lease. */
     CompletableFuture<?> stop() {
-        return instance.life().awaitAtMost(RELEASE_WITHIN, followers.end());
+        backup.keeper().end();
+        return instance.life().awaitAtMost(RELEASE_WITHIN, CompletableFuture.allOf(followers.end(), keeper));
+    }
+
+    /** Completes when the last owner has released the lease at the target. */
+    CompletableFuture<?> release() {
+        return instance.life().awaitAtMost(Duration.ofSeconds(5), onThread(() -> {
+            environment.ifPresent(backup.keeper()::release);
+            return true;
+        }));
+    }
+
+    /** Does what the action {@code adopt} of the actuator does. */
+    void orderAdoption() {
+        try {
+            backup.orderAdoption();
+        } catch (PreconditionFailedException refused) {
+            failed(refused);
+        }
     }
 }

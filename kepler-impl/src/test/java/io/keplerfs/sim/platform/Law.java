@@ -40,12 +40,14 @@ enum Law {
     BACKUP,
     /** An empty cluster restores its own backup before it gets ready, and no call sees a half-restored bucket. */
     RESTORE,
-    /** A cluster neither restores nor writes a backup that its secret does not prove to be its own. */
+    /** A cluster neither restores nor writes a backup that its secret and its database do not prove to be its own. */
     OWN_BACKUP,
     /** A cluster never restores while its predecessor may run. */
     PREDECESSOR,
     /** With temporary disks and a backup, clean stops of all instances lose nothing, if the target answers within the grace period. */
-    LAST_STOP;
+    LAST_STOP,
+    /** A restore brings back every bucket with its settings, its quota and its mirror, and the access keys. It brings none that was deleted. */
+    WHOLE_CLUSTER;
 
     @Override
     @SuppressWarnings("EnumOrdinal") // the order of the laws is their numbering

@@ -66,11 +66,12 @@ final class Pipeline {
             case SCALE_TO_ONE -> scaleToOne();
             case RECREATE -> recreate();
             case TARGET_DOWN -> recreateWithoutTarget();
-            case KILL_ALL ->
-                new BackupScenes(run)
-                        .killAll(old, step.database() == PlatformPlan.Database.FINE && !run.plan.keepsAddresses);
+            case KILL_ALL -> new BackupScenes(run).killAll(old);
             case KILLED_RESTORE -> new BackupScenes(run).killRestorer(old);
             case STAGING_CLONE -> new BackupScenes(run).cloneBeside();
+            case STAGING_WITH_THE_SECRET -> new CatalogScenes(run).stagingWithTheSecret();
+            case CHANGED_BUCKETS -> new CatalogScenes(run).changeAndRecreate();
+            case RESTORED_DATABASE -> new CatalogScenes(run).deployOntoRestoredDatabase();
         }
         awaitExits();
         awaitReady();

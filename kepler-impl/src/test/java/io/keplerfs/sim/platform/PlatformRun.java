@@ -120,8 +120,8 @@ final class PlatformRun {
         }
         judge.demandsSilence = !plan.losesFounder;
         for (int i = 0; i < plan.instances; i++) {
-            // A founder that has claimed the backup may have had files, so its successor waits for its row.
-            Duration limit = Duration.ofMinutes(plan.hasBackup && plan.losesFounder && i == 0 ? 3 : 1);
+            // A founder that has claimed the backup may have had files, so its successor waits for its lease.
+            Duration limit = Duration.ofMinutes(plan.hasBackup && plan.losesFounder && i == 0 ? 4 : 1);
             judge.require(platform.start()::isReady, limit, "an instance does not get ready");
             if (i == 0) {
                 traffic.begin();

@@ -27,7 +27,12 @@ enum Scene {
     /** Loses all machines at once. */
     KILL_ALL(Law.RESTORE),
     KILLED_RESTORE(Law.RESTORE),
-    STAGING_CLONE(Law.OWN_BACKUP);
+    STAGING_CLONE(Law.OWN_BACKUP),
+    STAGING_WITH_THE_SECRET(Law.OWN_BACKUP),
+    /** The code creates and deletes buckets, quotas and access keys before a {@link #RECREATE}. */
+    CHANGED_BUCKETS(Law.WHOLE_CLUSTER),
+    /** A rolling deploy switches to a database whose rows name only instances that are gone. */
+    RESTORED_DATABASE(Law.PREDECESSOR);
 
     /** The law that is broken if a call fails, a file is lost or the platform waits in vain during this scene. */
     final Law law;

@@ -135,6 +135,14 @@ final class SeedDatabase implements AutoCloseable {
         return copy;
     }
 
+    /** Replaces all rows with those of a copy that was made so long ago. */
+    void restore(SeedDatabase dump, Duration age) {
+        empty();
+        dump.execute("SELECT * FROM kepler_seeds")
+                .forEach(row -> execute("INSERT INTO kepler_seeds VALUES (?, ?, ?, ?)", row));
+        age(age);
+    }
+
     private List<Object[]> execute(String sql, Object... values) {
         try (PreparedStatement statement = connection.prepareStatement(sql)) {
             for (int i = 0; i < values.length; i++) {

@@ -22,10 +22,15 @@ import java.lang.reflect.Method;
 import java.lang.reflect.Proxy;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.HashSet;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.random.RandomGenerator;
 import java.util.stream.IntStream;
@@ -51,6 +56,9 @@ public final class SimFollowers {
     /** Whether a follower that ends releases its lease. The known seeds of the planted bugs depend on the default. */
     public boolean releasesLeases;
 
+    /** Whether each other bucket with a rule gets a follower too. */
+    public boolean followsAllBuckets;
+
     private CompletableFuture<Boolean> released = CompletableFuture.completedFuture(true);
 
     public SimFollowers(SimThreads threads, String bucket, Consumer<Throwable> bugs) {
@@ -75,6 +83,7 @@ public final class SimFollowers {
                                     link.clock(),
                                     link.random());
                             hold(
+                                    files,
                                     lease,
                                     new BucketFollower.Setup(
                                             cluster,
@@ -109,9 +118,12 @@ public final class SimFollowers {
         return released;
     }
 
-    private void hold(Lease lease, BucketFollower.Setup setup) throws InterruptedException {
+    private void hold(EmbeddedCluster files, Lease lease, BucketFollower.Setup setup) throws InterruptedException {
         released = new CompletableFuture<>();
         Renewals renewals = new Renewals(lease);
+        if (followsAllBuckets) {
+            followOthers(files, setup, () -> !isOver && !renewals.isEnded && lease.isHeld());
+        }
         try (BucketFollower follower = new BucketFollower(setup, bucket)) {
             while (!isOver && lease.isHeld() && !follower.isFenced()) {
                 threads.sleep(follower.step().orElse(LOOK_EVERY));
@@ -123,6 +135,41 @@ public final class SimFollowers {
             renewals.release();
         }
         released.complete(true);
+    }
+
+    private void followOthers(EmbeddedCluster files, BucketFollower.Setup setup, BooleanSupplier goesOn) {
+        Set<String> followed = new HashSet<>(Set.of(bucket));
+        onThread(() -> {
+            for (; goesOn.getAsBoolean(); threads.sleep(LOOK_EVERY)) {
+                for (String name : new TreeSet<>(threads.ended(files.followedBuckets())
+                        .exceptionally(unavailable -> Set.of())
+                        .join())) {
+                    if (followed.add(name)) {
+                        onThread(() -> follow(new BucketFollower(setup, name), goesOn) && followed.remove(name));
+                    }
+                }
+            }
+            return true;
+        });
+    }
+
+    private boolean follow(BucketFollower follower, BooleanSupplier goesOn) throws InterruptedException {
+        try (follower) {
+            for (Optional<Duration> pause = follower.step();
+                    pause.isPresent();
+                    pause = goesOn.getAsBoolean() ? follower.step() : Optional.empty()) {
+                threads.sleep(pause.get());
+            }
+        }
+        return true;
+    }
+
+    private void onThread(SimThreads.Work<Boolean> work) {
+        threads.start(threads.life(), work).whenComplete((ended, failure) -> {
+            if (failure instanceof Exception) {
+                bugs.accept(failure);
+            }
+        });
     }
 
     /** Holds a lease as {@link BackupEnvironment.Leases} does. */
@@ -230,6 +277,11 @@ public final class SimFollowers {
             @Override
             public void pause(Duration time) {
                 threads.sleep(time);
+            }
+
+            @Override
+            public void pauseUntil(CompletableFuture<?> event, Duration atMost) {
+                threads.await(life.awaitAtMost(atMost, event));
             }
         };
     }

@@ -1,0 +1,258 @@
+package io.keplerfs.sim.platform;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.keplerfs.Bucket;
+import io.keplerfs.DeleteOptions;
+import io.keplerfs.FileVersion;
+import io.keplerfs.admin.AccessKeyOptions;
+import io.keplerfs.admin.AccessKeys;
+import io.keplerfs.admin.MirrorOptions;
+import io.keplerfs.admin.Quota;
+import io.keplerfs.follow.mirror.SiteKeys;
+import io.keplerfs.sim.platform.InstanceBackup.Settings;
+import io.keplerfs.sim.platform.PlatformPlan.Step;
+import io.keplerfs.sim.whole.World;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.EnumSource;
+
+/** Proves that a backup covers its whole cluster, and that no second cluster takes it over. */
+@Tag("long")
+@Tag("busy")
+class BackupCatalogTest {
+    private static final String REPORTS = SiteKeys.BUCKETS + "reports/";
+
+    private static PlatformPlan temporary(Step... steps) {
+        PlatformPlan plan = new PlatformPlan(1, steps);
+        plan.statesDisks = true;
+        plan.hasBackup = true;
+        return plan;
+    }
+
+    private static PlatformPlan lasting() {
+        PlatformPlan plan = temporary();
+        plan.keepsDisks = true;
+        return plan;
+    }
+
+    private static Instance any(PlatformRun run) {
+        return run.platform.wanted().get(0);
+    }
+
+    private static <T> T atTarget(PlatformRun run, AtTarget<T> call) {
+        return run.offsite().ask(target -> call.on(target.bucket(World.BUCKET)));
+    }
+
+    private interface AtTarget<T> {
+        T on(Bucket copies) throws IOException;
+    }
+
+    private static void addReportsAndAKey(PlatformRun run) {
+        new CatalogScenes(run).ask(cluster -> {
+            cluster.createBucket("reports").put("old", new byte[3]);
+            cluster.admin().quotas().set("reports", Quota.NONE.withFiles(50));
+            return cluster.admin()
+                    .accessKeys()
+                    .importKey("reporter", "made-up-secret-of-the-reporter", AccessKeyOptions.unchanged());
+        });
+        run.world.pass(CatalogScenes.SAVED_WITHIN);
+    }
+
+    /** Stops all instances, and starts an empty one in the changed world. It must wait, and fetch no file. */
+    private static String reasonToWaitAfter(PlatformRun run, Runnable change) {
+        BackupScenes scenes = new BackupScenes(run);
+        scenes.stopAll(run.platform.wanted());
+        change.run();
+        int requests = run.offsite().requests.size();
+        Instance empty = scenes.startEmpty(3).get(0);
+        run.world.pass(Duration.ofSeconds(40));
+
+        assertThat(run.platform.wanted()).noneMatch(Instance::isReady);
+        assertThat(run.offsite().requests.stream().skip(requests))
+                .noneMatch(request -> request.isWrite() || request.fetchesFile());
+        return empty.askForHealth().reason();
+    }
+
+    @ParameterizedTest
+    @EnumSource(names = {"CHANGED_BUCKETS", "STAGING_WITH_THE_SECRET", "RESTORED_DATABASE"})
+    void temporaryDisksNeedNoCommand(Scene scene) {
+        PlatformRun.check(temporary(Step.of(scene, 1)));
+    }
+
+    @Test
+    void bucketsQuotasMirrorOptionsAndKeysOutlastARotationOfTheSecretAndARestore() {
+        PlatformRun.check(temporary(), run -> {
+            CatalogScenes scenes = new CatalogScenes(run);
+            addReportsAndAKey(run);
+            scenes.ask(cluster -> cluster.admin()
+                    .mirrors()
+                    .add("reports", "offsite", MirrorOptions.defaults().withDeletes(false)));
+            for (Settings next : List.of(
+                    Settings.PRODUCTION.withSecrets("production", "new"), Settings.PRODUCTION.withSecrets("new"))) {
+                run.platform.backup = next;
+                new Pipeline(run, Step.of(Scene.START_FIRST, 1)).play();
+            }
+            run.world.pass(CatalogScenes.SAVED_WITHIN);
+
+            scenes.recreateAndCompare();
+
+            assertThat(String.join("\n", scenes.ask(CatalogScenes::describe)))
+                    .contains("reports/old 3", "deletes=false", "made-up-secret-of-the-reporter");
+            assertThat(BackupCatalogTest.<byte[]>atTarget(run, copies -> copies.get(SiteKeys.CATALOG)))
+                    .asString()
+                    .doesNotContain("made-up-secret");
+        });
+    }
+
+    @Test
+    void aNamesakeGetsNoFileOfADeletedBucket() {
+        PlatformRun.check(lasting(), run -> {
+            CatalogScenes scenes = new CatalogScenes(run);
+            addReportsAndAKey(run);
+            scenes.ask(cluster -> {
+                cluster.admin().mirrors().pause("reports", "offsite");
+                CatalogScenes.delete(cluster, "reports");
+                return cluster.createBucket("reports").put("new", new byte[1]);
+            });
+            run.world.pass(CatalogScenes.SAVED_WITHIN);
+
+            assertThat(BackupCatalogTest.<List<Boolean>>atTarget(
+                            run, copies -> List.of(copies.exists(REPORTS + "old"), copies.exists(REPORTS + "new"))))
+                    .containsExactly(false, true);
+            assertThat(any(run).askForHealth().reason()).doesNotContain("stopped");
+        });
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        ".kepler/cluster,               false, lacks their catalog",
+        ".kepler/cluster,               true,  is damaged",
+        ".kepler/buckets/reports/.kepler/claim, false, the catalog lists bucket reports"
+    })
+    void aRestoreWaitsForACatalogOrAClaimThatIsLostOrDamaged(String key, boolean isDamaged, String expected) {
+        PlatformRun.check(temporary(), run -> {
+            addReportsAndAKey(run);
+            run.world.pass(Duration.ofSeconds(50));
+
+            String reason = reasonToWaitAfter(
+                    run,
+                    () -> atTarget(run, copies -> {
+                        if (isDamaged) {
+                            copies.put(key, new byte[] {'{'});
+                        } else {
+                            copies.delete(key);
+                        }
+                        return true;
+                    }));
+            assertThat(reason).contains(expected);
+
+            run.platform.wanted().forEach(run.platform::kill);
+            atTarget(run, copies -> {
+                FileVersion newest =
+                        copies.versions().find(key, Optional.empty()).orElseThrow();
+                return copies.versions().delete(key, newest.file().version(), DeleteOptions.defaults());
+            });
+            run.platform.database.age(Duration.ofHours(1));
+            new BackupScenes(run).replaceCluster(3);
+        });
+    }
+
+    /** The root of the target has what an earlier release writes. */
+    @Test
+    void aBackupWithoutACatalogRestoresAndIsNotSentAgain() {
+        PlatformRun.check(temporary(), run -> {
+            String old = run.traffic.putOne();
+            BackupScenes scenes = new BackupScenes(run);
+            scenes.stopAll(run.platform.wanted());
+            atTarget(run, copies -> {
+                copies.delete(SiteKeys.CATALOG);
+                return true;
+            });
+            run.platform.database.follow("DELETE FROM kepler_seeds WHERE cluster_name = '(backups)'");
+            int requests = run.offsite().requests.size();
+
+            scenes.replaceCluster(3);
+            scenes.recreate(run.platform.wanted());
+
+            assertThat(run.offsite().requests.stream().skip(requests).filter(Offsite.Request::isWrite))
+                    .anyMatch(request -> request.key().equals(SiteKeys.CATALOG))
+                    .noneMatch(request -> request.key().equals(old));
+        });
+    }
+
+    @Test
+    void aNewDatabaseNeedsTheActionAdopt() {
+        PlatformRun.check(temporary(), run -> {
+            assertThat(reasonToWaitAfter(run, run.platform.database::empty))
+                    .contains("does not know", "kepler.restore-from", "'adopt'");
+
+            run.platform.wanted().get(1).orderAdoption();
+
+            new BackupScenes(run).awaitRestore();
+        });
+    }
+
+    @Test
+    void aRollbackToTheFormerTargetRestoresNoOutdatedBackup() {
+        PlatformRun.check(temporary(), run -> {
+            run.platform.backup = new Settings(Optional.of(Offsite.OTHER_BUCKET), false, List.of("production"));
+            new Pipeline(run, Step.of(Scene.START_FIRST, 1)).play();
+            run.world.pass(Duration.ofSeconds(50));
+            Settings newer = run.platform.backup;
+
+            assertThat(reasonToWaitAfter(run, () -> run.platform.backup = Settings.PRODUCTION))
+                    .contains("another backup than the one that was last written with this database");
+
+            run.platform.wanted().forEach(run.platform::kill);
+            run.platform.backup = newer;
+            new BackupScenes(run).replaceCluster(3);
+        });
+    }
+
+    @Test
+    void aRestoredDatabaseRaisesNoAlarm() {
+        PlatformRun.check(temporary(), run -> {
+            run.world.pass(Duration.ofSeconds(35));
+            try (SeedDatabase dump = run.platform.database.copy()) {
+                new BackupScenes(run).recreate(run.platform.wanted());
+                new BackupScenes(run).recreate(run.platform.wanted());
+                run.platform.database.restore(dump, Duration.ofHours(1));
+            }
+            for (int look = 0; look < 8; look++) {
+                run.world.pass(Duration.ofSeconds(5));
+                assertThat(any(run).askForHealth().reason()).doesNotContain("remembers");
+            }
+        });
+    }
+
+    @Test
+    void stagingWithLastingDisksGetsAllBucketsButNoKeyAndNeedsNoStatement() {
+        PlatformRun.check(lasting(), run -> {
+            addReportsAndAKey(run);
+            run.judge.law = Law.OWN_BACKUP;
+            run.platform.backupOfStaging = new Settings(Optional.empty(), true, List.of("staging"));
+            try (SeedDatabase copy = run.platform.database.copy()) {
+                copy.follow("DELETE FROM kepler_seeds WHERE cluster_name = 'shop'");
+                Instance staging = run.platform.startStranger(copy);
+                assertThat(run.world.becomesTrue(staging::isReady, Duration.ofMinutes(2)))
+                        .as(staging::describe)
+                        .isTrue();
+
+                byte[] report = staging.await(
+                        staging.serve(cluster -> cluster.bucket("reports").getAsync("old")));
+                List<AccessKeys.Created> keys = staging.await(
+                        staging.serve(cluster -> cluster.admin().accessKeys().exportAsync()));
+                assertThat(report).hasSize(3);
+                assertThat(keys).isEmpty();
+                run.platform.kill(staging);
+            }
+        });
+    }
+}
