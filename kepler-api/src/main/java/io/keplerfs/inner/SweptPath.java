@@ -35,8 +35,8 @@ public final class SweptPath implements AutoCloseable {
         /** Whether rows name keys below the path, although this cluster is not its {@linkplain #isHome home}. It may run the query. */
         boolean lacksAllFiles() throws KeplerException, InterruptedException;
 
-        /** Makes the random part of a key, by which this cluster will know the key as its own. Only the first call does I/O. */
-        UUID newId() throws KeplerException;
+        /** Makes the random part of a key, by which this cluster will know the key as its own. Empty if it cannot. It seldom does I/O. */
+        Optional<UUID> newId() throws KeplerException;
 
         /** Runs the query, and looks for the files of its first keys. Once they were here, the cluster remembers that instead. */
         FirstRows compareFirstRows() throws KeplerException, InterruptedException;
@@ -107,8 +107,8 @@ public final class SweptPath implements AutoCloseable {
         }
 
         @Override
-        public UUID newId() {
-            return UUID.randomUUID();
+        public Optional<UUID> newId() {
+            return Optional.empty();
         }
 
         @Override

@@ -55,8 +55,8 @@ final class PathHome {
     }
 
     /** See {@link SweptPath.Listener#newId}. */
-    UUID newId() throws KeplerException {
-        return stamp().map(KeyStamp::newId).orElseGet(UUID::randomUUID);
+    Optional<UUID> newId() throws KeplerException {
+        return stamp().map(KeyStamp::newId);
     }
 
     /** Empty if there is no bucket yet, or if the access key may not read its settings. */

@@ -212,7 +212,7 @@ public final class UploadSweeper implements AutoCloseable {
         }
 
         @Override
-        public UUID newId() throws KeplerException {
+        public Optional<UUID> newId() throws KeplerException {
             return home.newId();
         }
 

@@ -139,7 +139,8 @@ public class KeplerTemplate {
     private String newKey(Bucket bucket, String prefix, String ending) {
         Optional<SweptPath.Listener> sweeper = sweeperOf(bucket, prefix);
         try {
-            return prefix + (sweeper.isPresent() ? sweeper.get().newId() : UUID.randomUUID()) + ending;
+            Optional<UUID> id = sweeper.isPresent() ? sweeper.get().newId() : Optional.empty();
+            return prefix + id.orElseGet(UUID::randomUUID) + ending;
         } catch (KeplerException failure) {
             throw new UncheckedIOException(failure);
         }

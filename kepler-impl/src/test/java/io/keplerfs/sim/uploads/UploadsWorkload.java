@@ -517,8 +517,8 @@ public final class UploadsWorkload implements Workload {
         }
 
         @Override
-        public UUID newId() {
-            return new UUID(0, 0);
+        public Optional<UUID> newId() {
+            return Optional.empty();
         }
 
         @Override
