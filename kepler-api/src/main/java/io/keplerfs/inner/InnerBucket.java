@@ -5,6 +5,7 @@ import io.keplerfs.ChangePage;
 import io.keplerfs.FileInfo;
 import io.keplerfs.FileSnapshot;
 import io.keplerfs.GetOptions;
+import io.keplerfs.InvalidRequestException;
 import io.keplerfs.KeplerException;
 import io.keplerfs.Notes;
 import io.keplerfs.PutOptions;
@@ -104,6 +105,31 @@ public interface InnerBucket extends Bucket, InnerNotes {
      */
     default VersionId changePath(String key, PathChange change, PutOptions options) throws KeplerException {
         return Waiting.forResult(Waiting.withoutCallbackExecutor(this).changePathAsync(key, change, options));
+    }
+
+    /** Reads all versions of a key, and its fencing token, in one linearizable step. Only an embedded bucket can. */
+    default KeyState stateOf(String key) throws KeplerException {
+        return Waiting.forResult(Waiting.withoutCallbackExecutor(this).stateOfAsync(key));
+    }
+
+    /** Async twin of {@link #stateOf}. */
+    default CompletableFuture<KeyState> stateOfAsync(String key) {
+        return CompletableFuture.failedFuture(
+                new InvalidRequestException("only a node reads the whole state of a key"));
+    }
+
+    /**
+     * Repeats a delete of another cluster. Unlike a delete, it leaves the trash alone. Only an embedded bucket can.
+     *
+     * @param options only their id, their token, their timeout and {@code withRestored} count
+     */
+    default void restoreMarker(String key, PutOptions options) throws KeplerException {
+        Waiting.forResult(Waiting.withoutCallbackExecutor(this).restoreMarkerAsync(key, options));
+    }
+
+    /** Async twin of {@link #restoreMarker}. Completes with the id of the marker. */
+    default CompletableFuture<VersionId> restoreMarkerAsync(String key, PutOptions options) {
+        return CompletableFuture.failedFuture(new InvalidRequestException("only a node restores a delete marker"));
     }
 
     /** Async twin of {@link #changePath}. */

@@ -10,6 +10,7 @@ import io.keplerfs.text.S3Notes;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.TreeSet;
@@ -28,6 +29,11 @@ public final class UserFiles {
 
     public static boolean includes(FileInfo file) {
         return includes(file.key(), file.sizeBytes());
+    }
+
+    /** Whether it is the file of a {@link io.keplerfs.lock.Lease}, whose next token follows from its date. */
+    public static boolean isLock(long sizeBytes, Map<String, String> metadata) {
+        return sizeBytes == 0 && metadata.containsKey("lease-token");
     }
 
     /** The notes without the note and the tag that a move has left, and without the date that a rebuild has added. */

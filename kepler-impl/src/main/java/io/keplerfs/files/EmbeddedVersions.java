@@ -32,6 +32,7 @@ import io.keplerfs.files.format.StoredVersion;
 import io.keplerfs.files.lookup.VersionLister;
 import io.keplerfs.inner.Annotation;
 import io.keplerfs.inner.CurrentNotes;
+import io.keplerfs.inner.KeyState;
 import io.keplerfs.spi.RegisterKey;
 import io.keplerfs.text.Escapes;
 import io.keplerfs.values.VersionId;
@@ -90,6 +91,29 @@ record EmbeddedVersions(String bucket, FileServices services, AsyncCalls calls)
                 .thenCompose(history -> name.map(id -> services.historyReader.find(key, history, id))
                         .orElseGet(() -> completedFuture(history.newest()))
                         .thenApply(found -> found.map(version -> describe(key, history, version))));
+    }
+
+    CompletableFuture<KeyState> stateOf(String key) {
+        return calls.read(Demand.of(Demand.Kind.HEAD, TIMEOUT), call -> {
+            NameRules.checkFile(bucket, key);
+            return services.buckets.read(
+                    bucket,
+                    Consistency.QUORUM,
+                    call.left(),
+                    record -> stateOf(record.registerOf(bucket, key), record.keepsVersions(), call.left()));
+        });
+    }
+
+    private CompletableFuture<KeyState> stateOf(RegisterKey key, boolean keepsVersions, Duration left) {
+        return services.versions.newest(key, left).thenCompose(value -> {
+            History history = History.of(value);
+            return services.historyReader
+                    .all(key, history, version -> describe(key, history, version))
+                    .thenCombine(
+                            services.versions.token(key, value),
+                            (versions, token) ->
+                                    new KeyState(versions, token, keepsVersions || history.provesVersioning()));
+        });
     }
 
     private static FileVersion describe(RegisterKey key, History history, StoredVersion version) {

@@ -23,10 +23,20 @@ public sealed interface FileChange {
         /** A copy, a join or the completion of a multipart upload. The file itself may be among its sources. */
         STORED_FILES,
         /** A file system has changed a part of the version that the condition names. */
-        PATCH;
+        PATCH,
+        /** A restore writes a version that its cluster had written while the bucket kept versions. */
+        RESTORED_VERSION,
+        /** A restore writes a version that the next one without versioning replaces. */
+        RESTORED_FILE;
+
+        public boolean isRestore() {
+            return this == RESTORED_VERSION || this == RESTORED_FILE;
+        }
 
         public static Origin of(PutTarget put) {
-            if (isPatch(put)) {
+            if (put.options().restoredDate().isPresent()) {
+                return put.options().restoredAsVersioned() ? RESTORED_VERSION : RESTORED_FILE;
+            } else if (isPatch(put)) {
                 return PATCH;
             }
             return put.call().demand.kind() == Demand.Kind.JOIN ? STORED_FILES : CALLER;

@@ -186,7 +186,9 @@ public final class FileRules {
         Optional<StoredVersion> file = state.file();
         write.condition().check(state.key, state.value, file);
         Versioning versioning = versioning(state.bucket, history);
-        boolean versioned = versioning == Versioning.ON;
+        boolean versioned = write.origin().isRestore()
+                ? write.origin() == FileChange.Origin.RESTORED_VERSION
+                : versioning == Versioning.ON;
         // A full key still takes the marker that deletes it.
         if (versioned && !(write.isDelete() && file.isPresent()) && new HistoryPaging(history).isFull()) {
             throw HistoryPaging.tooManyVersions();
@@ -195,7 +197,7 @@ public final class FileRules {
         if (replaced.isPresent()) {
             state.holds().checkRemoval(replaced.get(), false);
         }
-        if (write.isDelete() && versioning == Versioning.OFF) {
+        if (write.isDelete() && versioning == Versioning.OFF && !versioned) {
             return new Next(new History(List.of()));
         }
         Manifest manifest = write.manifest()

@@ -98,7 +98,9 @@ final class NewVersion implements HistoryEdit {
     /** A request can arrive so long after its repetition that its version is in a page by then. */
     @Override
     public List<VersionId> targets(History history) {
-        return versioning(history) == Versioning.ON ? List.of(id) : List.of(id, VersionId.NONE);
+        return versioning(history) == Versioning.ON && request.origin() != FileChange.Origin.RESTORED_FILE
+                ? List.of(id)
+                : List.of(id, VersionId.NONE);
     }
 
     /** This node may have been paused or cut off since it read the bucket, and versioning may be on by now. */

@@ -6,6 +6,7 @@ import io.keplerfs.base.wire.WireWriter;
 import io.keplerfs.cluster.register.Registers;
 import io.keplerfs.cluster.register.value.RegisterValue;
 import io.keplerfs.values.VersionId;
+import java.time.Instant;
 import java.util.Optional;
 import java.util.OptionalLong;
 
@@ -33,6 +34,11 @@ public record WriteTime(long dateMillis, long clusterMillis, boolean fast) {
                 .orElse(now);
         long late = isRetry ? 0 : Registers.NEW.toMillis();
         return new WriteTime(loop.wallMillis(), Math.min(now, latest + late), true);
+    }
+
+    /** The time of a version that another cluster has written. Only its date tells its age. */
+    public static WriteTime restored(Instant date) {
+        return new WriteTime(date.toEpochMilli(), 0, false);
     }
 
     /** The time of a write that becomes a fast write of this cluster. */

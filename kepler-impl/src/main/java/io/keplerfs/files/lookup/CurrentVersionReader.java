@@ -20,6 +20,7 @@ import io.keplerfs.values.NodeId;
 import io.keplerfs.values.VersionId;
 import java.time.Duration;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.function.BiFunction;
@@ -73,6 +74,20 @@ public record CurrentVersionReader(
         return isLocal(consistency)
                 ? summary(key, consistency, timeout)
                 : newest(key, timeout, (same, left) -> registers.readSummary(same, left, waiter));
+    }
+
+    /**
+     * The highest fencing token of a register that has this value. An unconditional put leaves the token out of its value, and the owners
+     * remember it beside that. They would tell it only with a promise, which disturbs writers. So only this node is asked.
+     */
+    public CompletableFuture<OptionalLong> token(RegisterKey key, RegisterValue value) {
+        OptionalLong own = Manifest.tokenOf(value);
+        if (value.overwrittenAt() == 0 || !views.ownsData()) {
+            return CompletableFuture.completedFuture(own);
+        }
+        return disk.read(tables ->
+                        RegisterValue.withHistory(tables.register(key)).fence())
+                .handle((fence, damaged) -> fence != null && fence > own.orElse(0) ? OptionalLong.of(fence) : own);
     }
 
     /** A quick guess whether the register has no value. An owner asks only itself. False if there is no answer. */

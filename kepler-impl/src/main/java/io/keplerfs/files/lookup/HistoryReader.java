@@ -16,10 +16,12 @@ import io.keplerfs.files.format.StoredVersion;
 import io.keplerfs.spi.Pin;
 import io.keplerfs.spi.RegisterKey;
 import io.keplerfs.values.VersionId;
+import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
 
@@ -51,6 +53,21 @@ public final class HistoryReader {
             pages.put(chunk, versions);
             return versions;
         });
+    }
+
+    /** Describes all versions, the newest first. It holds one page at a time. */
+    public <T> CompletableFuture<List<T>> all(RegisterKey key, History history, Function<StoredVersion, T> describe) {
+        CompletableFuture<List<T>> all = completedFuture(new ArrayList<>());
+        for (History.Item item : history.items()) {
+            all = all.thenCompose(newer -> (item instanceof HistoryPage page
+                            ? read(key, page)
+                            : completedFuture(List.of((StoredVersion) item)))
+                    .thenApply(versions -> {
+                        versions.stream().map(describe).forEach(newer::add);
+                        return newer;
+                    }));
+        }
+        return all;
     }
 
     /** Whether all versions pass the test. It reads no page after one has failed. */

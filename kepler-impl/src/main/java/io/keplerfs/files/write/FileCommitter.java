@@ -10,6 +10,7 @@ import io.keplerfs.FileInfo;
 import io.keplerfs.IndeterminateException;
 import io.keplerfs.InvalidRequestException;
 import io.keplerfs.NotFoundException;
+import io.keplerfs.PutOptions;
 import io.keplerfs.Receipt;
 import io.keplerfs.UnavailableException;
 import io.keplerfs.Waiting;
@@ -133,10 +134,12 @@ public record FileCommitter(
         Terms terms = Terms.of(put.options(), ballots, put.call(), put.call().left());
         boolean hasOwnId = put.options().version().isPresent();
         return Futures.start(() -> {
-            Manifest manifest = FileRules.withDefaultRetention(
-                    key, sent, buckets.known(key.bucket()).settings());
-            return commit(new CommitRequest(
-                            key, version, manifest, put.condition(), FileChange.Origin.of(put), hasOwnId, terms))
+            FileChange.Origin origin = FileChange.Origin.of(put);
+            Manifest manifest = origin.isRestore()
+                    ? sent
+                    : FileRules.withDefaultRetention(
+                            key, sent, buckets.known(key.bucket()).settings());
+            return commit(new CommitRequest(key, version, manifest, put.condition(), origin, hasOwnId, terms))
                     .thenApply(committed ->
                             new Written(manifest.info(key, version, committed.versioned()), committed.done()));
         });
@@ -273,6 +276,20 @@ public record FileCommitter(
                 new CommitRequest(register, version, marker, condition, FileChange.Origin.CALLER, true, terms);
         return quotas.noted(register, commit(request))
                 .thenApply(delete -> delete.existed().orElse(true));
+    }
+
+    /** See {@link io.keplerfs.inner.InnerBucket#restoreMarker}. */
+    public CompletableFuture<VersionId> restoreMarker(
+            String bucket, String key, PutOptions options, VersionId version, CallContext call)
+            throws InvalidRequestException {
+        NameRules.checkFile(bucket, key);
+        Manifest marker = Manifest.marker(
+                version, WriteTime.restored(options.restoredDate().orElseThrow()));
+        return buckets.require(bucket, call.left()).thenCompose(record -> {
+            PutTarget put = new PutTarget(record.registerOf(bucket, key), options, call);
+            return quotas.noted(put.register(), commit(put, version, marker, BallotWindow.ANY))
+                    .thenApply(written -> version);
+        });
     }
 
     /** Makes a tombstone durable on this node only. Completes with whether the current value is a file. */

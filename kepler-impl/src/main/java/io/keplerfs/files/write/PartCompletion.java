@@ -204,6 +204,9 @@ public final class PartCompletion {
                 .withNotes(given.notes().equals(Notes.NONE) ? open.notes() : given.notes());
         VersionId own = given.version().orElseThrow();
         options = given.inherits() ? options.withInheritance() : options;
+        if (given.restoredDate().isPresent()) {
+            options = options.withRestored(given.restoredDate().get(), given.restoredAsVersioned());
+        }
         PutOptions asked = given.notesAtEnd().map(options::withNotesAtEnd).orElse(options);
         PutOptions noted = parts.put()
                 .encryption()

@@ -1,13 +1,14 @@
 package io.keplerfs.follow.backup;
 
-import io.keplerfs.admin.MirrorCopy;
 import io.keplerfs.admin.MirrorCopy.Finding;
-import io.keplerfs.admin.MirrorCopy.Outcome;
 import io.keplerfs.follow.mirror.SiteCopy;
+import io.keplerfs.follow.mirror.SiteCopy.Layer;
 import io.keplerfs.text.Excerpt;
 import java.io.IOException;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Locale;
+import java.util.Set;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
@@ -34,19 +35,20 @@ record WholeRestore(
         Consumer<Supplier<String>> progress) {
     private static final Logger log = LoggerFactory.getLogger(WholeRestore.class);
 
-    /** What a target adds to a bucket. See {@link RestoreSources.Source}. */
-    enum Layer {
-        ONLY,
-        BASE,
-        OVER_BASE
-    }
-
     /** @throws IncompleteRestoreException if files are lacking that are not given up */
     RestorePass run() throws IOException {
-        RestorePass pass = pass();
-        if (pass.isWhole()) {
-            return pass;
+        Set<String> givenUp = new HashSet<>();
+        RestorePass pass = pass(givenUp);
+        while (!pass.isWhole()) {
+            requireGivenUp(pass);
+            // The next pass brings what is left of these files, and may find further gaps.
+            givenUp.addAll(pass.keysOfGaps());
+            pass = pass(givenUp);
         }
+        return pass;
+    }
+
+    private void requireGivenUp(RestorePass pass) throws IncompleteRestoreException {
         // With the date of the backup in it, a token that stays in the settings gives up nothing at a later restore.
         String token = pass.token(subject + (isOwn ? " " + pass.completeAt() : ""));
         boolean isGivenUp = tokens.contains(token);
@@ -61,31 +63,18 @@ record WholeRestore(
         if (!isGivenUp) {
             throw new IncompleteRestoreException("in " + subject + ", " + pass.describeGaps(), token);
         }
-        return pass;
     }
 
-    private RestorePass pass() throws IOException {
+    private RestorePass pass(Set<String> givenUp) throws IOException {
         RestorePass pass = new RestorePass(!tokens.isEmpty());
         AtomicReference<String> counted = new AtomicReference<>("0 files");
-        MirrorCopy watched = copy.withProgress(
+        SiteCopy watched = copy.withProgress(
                 now -> counted.set(now.files() + String.format(Locale.ROOT, " and %.1f MB", now.movedBytes() / 1e6)));
-        MirrorCopy.RestoreOptions options =
-                MirrorCopy.RestoreOptions.defaults().withOverwrite(layer == Layer.OVER_BASE);
-        pass.end(watched.restore(options, finding -> {
-            if (!isOfOtherLayer(finding)) {
-                pass.add(finding);
-            }
+        Consumer<Finding> listener = finding -> {
+            pass.add(finding);
             progress.accept(() -> "restoring " + subject + ": " + counted.get() + " so far");
-        }));
-        return pass;
-    }
-
-    /** An earlier attempt may have put the files of the own backup over the base. And the base has what that backup has not got yet. */
-    private boolean isOfOtherLayer(Finding finding) {
-        return switch (layer) {
-            case ONLY -> false;
-            case BASE -> finding.outcome() == Outcome.KEPT;
-            case OVER_BASE -> finding.ofBackup() && finding.outcome() == Outcome.MISSING;
         };
+        pass.end(watched.restoreExactly(new SiteCopy.Terms(layer, givenUp), isOwn, listener, log::warn));
+        return pass;
     }
 }

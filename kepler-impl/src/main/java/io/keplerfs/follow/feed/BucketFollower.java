@@ -179,6 +179,7 @@ public final class BucketFollower implements AutoCloseable {
 
     private Run load(BucketInfo source, FollowRule rule) throws KeplerException {
         Optional<FollowerState> stored = read(SystemBucket.state(target, feed.name()), FollowerState::fromBytes)
+                .map(state -> state.takenOver(source, rule))
                 .filter(state -> state.isOf(source, rule));
         Optional<FailedChanges> failed =
                 stored.filter(state -> state.failedKeys > 0).isPresent()
@@ -564,6 +565,16 @@ public final class BucketFollower implements AutoCloseable {
         public void compareAgain() {
             batch = null;
             state.comparing = Optional.of("");
+        }
+
+        @Override
+        public boolean isExact() {
+            return state.exact;
+        }
+
+        @Override
+        public void setExact(boolean value) {
+            state.exact = value;
         }
 
         @Override

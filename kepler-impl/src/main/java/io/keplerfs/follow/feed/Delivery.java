@@ -67,6 +67,14 @@ public interface Delivery extends AutoCloseable {
 
         void note(String text);
 
+        /** Whether ids, holds, tokens and older versions were sent with all changes before the cursor. */
+        default boolean isExact() {
+            return true;
+        }
+
+        /** Is stored with the cursor. */
+        default void setExact(boolean value) {}
+
         /** The one object that the deliveries of this follower hand on to each other in memory. */
         <T> T kept(Class<T> type, Supplier<T> first);
     }

@@ -23,6 +23,7 @@ import java.util.Optional;
  */
 public final class FollowerState {
     private static final int FORMAT = 1;
+    private static final long BEFORE_ANY_RULE = -1;
     private static final Codec<FollowerState> JSON = Codec.object(FollowerState::shape);
 
     private final FollowerStatus.Kind kind;
@@ -30,7 +31,7 @@ public final class FollowerState {
     /** The creation of the bucket, and the start of the rule. The state means nothing for others. */
     private final long created;
 
-    private final long start;
+    private long start;
 
     /** Lies behind all changes that were delivered or recorded as failed. */
     Optional<String> cursor = Optional.empty();
@@ -49,6 +50,9 @@ public final class FollowerState {
 
     /** See {@link Delivery.Position#note()}. */
     String note = "";
+
+    /** See {@link Delivery.Position#isExact}. An earlier release drops this field when it takes its turn. */
+    boolean exact;
 
     int failedKeys;
 
@@ -82,6 +86,19 @@ public final class FollowerState {
 
     FollowerState(BucketInfo source, FollowRule rule) {
         this(rule.kind(), source.createdAt().toEpochMilli(), rule.startMillis());
+    }
+
+    /** See {@link MirrorStart}. */
+    static FollowerState ofRestore(BucketInfo source) {
+        return new FollowerState(FollowerStatus.Kind.MIRROR, source.createdAt().toEpochMilli(), BEFORE_ANY_RULE);
+    }
+
+    /** Gives the state that a restore has left to the first mirror of its bucket. Any other state stays as it is. */
+    FollowerState takenOver(BucketInfo source, FollowRule rule) {
+        if (start == BEFORE_ANY_RULE && isOf(source) && kind == rule.kind()) {
+            start = rule.startMillis();
+        }
+        return this;
     }
 
     public boolean isOf(BucketInfo source) {
@@ -162,6 +179,7 @@ public final class FollowerState {
         state.comparing = json.optional("comparing", of -> of.comparing, TEXT);
         state.compared = json.field("compared", of -> of.compared, LONG);
         state.note = json.fieldUnless("", "note", of -> of.note, TEXT);
+        state.exact = json.fieldUnless(false, "exact", of -> of.exact, BOOLEAN);
         state.failedKeys = json.field("failedKeys", of -> of.failedKeys, INT);
         state.retried = json.field("retried", of -> of.retried, LONG);
         state.resumes = json.field("resumes", of -> of.resumes, INT);

@@ -145,6 +145,17 @@ final class BackupProof implements AutoCloseable {
                 && index.get().find(key).filter(line -> !line.isLeaving()).isPresent();
     }
 
+    /** Whether the index names this very copy. */
+    boolean names(String key, Origin copy) throws IOException {
+        return index.isPresent()
+                && index.get().find(key).map(IndexLine::identity).equals(Optional.of(copy.identity()));
+    }
+
+    /** The note with which a mirror continues this index. Empty without an index. */
+    Optional<String> noteOfIndex() {
+        return index.map(table -> IndexUpkeep.noteOfWhole(table.id(), table.serial()));
+    }
+
     /** Counts the files of the index that {@link #see} was not called for. Empty without an index. */
     OptionalLong expectedFiles() throws IOException {
         AtomicLong files = new AtomicLong();

@@ -4,11 +4,11 @@ import java.io.ByteArrayInputStream;
 import java.io.InputStream;
 
 /** A small file in memory. */
-final class BytesContent implements Site.Content {
+public final class BytesContent implements Site.Content {
     private final byte[] bytes;
     private final Site.Description description;
 
-    BytesContent(byte[] bytes, Site.Description description) {
+    public BytesContent(byte[] bytes, Site.Description description) {
         this.bytes = bytes;
         this.description = description;
     }

@@ -16,7 +16,16 @@ record CopyChoice(Site site, FileWalk walk, SelectedCopies copies, BackupProof p
             Site.forEach(listing, copy -> walk.submit(copy, this::job));
         }
         walk.awaitIdle();
-        // A listing may pass over an object that is there.
+        restoreUnlisted(site, walk, proof, (key, copy) -> Optional.of(files.run(key, copy, Instant.EPOCH)));
+    }
+
+    /** Restores one current copy. */
+    interface Restorer {
+        Optional<MirrorCopy.Finding> restore(String key, Site.Entry copy) throws IOException;
+    }
+
+    /** Asks for each file of the index that was not seen, because a listing may pass over an object that is there. */
+    static void restoreUnlisted(Site site, FileWalk walk, BackupProof proof, Restorer files) throws IOException {
         proof.eachUnseen(line -> walk.submit(line.key(), () -> {
             Optional<Site.Entry> copy = site.stat(SiteKeys.ofCopy(line.key()), Optional.empty());
             if (copy.isEmpty()) {
@@ -26,7 +35,7 @@ record CopyChoice(Site site, FileWalk walk, SelectedCopies copies, BackupProof p
                 // A log that is rotated is gone only for a moment.
                 copy = site.stat(SiteKeys.ofCopy(line.key()), Optional.empty());
             }
-            return copy.isPresent() ? Optional.of(files.run(line.key(), copy.get(), Instant.EPOCH)) : Optional.empty();
+            return copy.isPresent() ? files.restore(line.key(), copy.get()) : Optional.empty();
         }));
     }
 

@@ -228,7 +228,7 @@ record FileRestore(
     }
 
     /** A forger can also replace an encrypted copy with a plain one. So a demand for MACs makes no exception. */
-    private CopySeal.Verdict check(String key, Site.Entry copy, Site.Content content) throws IOException {
+    CopySeal.Verdict check(String key, Site.Entry copy, Site.Content content) throws IOException {
         CopySeal.Verdict found = CopySeal.check(bucket, copy, content);
         if (found.obstacle().isEmpty()
                 && !options.isDryRun()

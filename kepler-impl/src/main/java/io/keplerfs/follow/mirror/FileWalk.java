@@ -45,6 +45,8 @@ public final class FileWalk extends BulkRun {
 
     private volatile Predicate<IOException> isProbed = failure -> false;
 
+    private volatile Predicate<MirrorCopy.Finding> isExcused = finding -> false;
+
     private volatile Optional<ProgressMeter> meter = Optional.empty();
 
     @GuardedBy("this")
@@ -57,6 +59,11 @@ public final class FileWalk extends BulkRun {
     public interface Job {
         /** Empty if there is nothing to tell. */
         Optional<MirrorCopy.Finding> run() throws IOException;
+
+        /** The file that a failure concerns, if only the job knows it. */
+        default Optional<String> key() {
+            return Optional.empty();
+        }
 
         /** Runs if the last attempt has failed. */
         default void failed() throws IOException {}
@@ -114,7 +121,8 @@ public final class FileWalk extends BulkRun {
         submit(key, job, true);
     }
 
-    private void submit(String key, Job job, boolean isFile) {
+    /** @param isFile whether it counts in the progress */
+    void submit(String key, Job job, boolean isFile) {
         start(() -> {
             try {
                 perform(key, job);
@@ -132,7 +140,10 @@ public final class FileWalk extends BulkRun {
             failedInARow.set(0);
         } catch (IOException failure) {
             record(new MirrorCopy.Finding(
-                    key, MirrorCopy.Outcome.FAILED, 0, Objects.toString(failure.getMessage(), failure.toString())));
+                    job.key().orElse(key),
+                    MirrorCopy.Outcome.FAILED,
+                    0,
+                    Objects.toString(failure.getMessage(), failure.toString())));
             job.failed();
             if (!isOfOneFile(failure)) {
                 noteFailure(failure);
@@ -149,6 +160,11 @@ public final class FileWalk extends BulkRun {
     public void continueWhile(Retry.Call<?> call, Predicate<IOException> failures) {
         probe = call;
         isProbed = failures;
+    }
+
+    /** From now on, such findings are neither counted nor told. */
+    void excuse(Predicate<MirrorCopy.Finding> findings) {
+        isExcused = findings;
     }
 
     private void noteFailure(IOException failure) throws IOException {
@@ -187,7 +203,7 @@ public final class FileWalk extends BulkRun {
     }
 
     synchronized void record(MirrorCopy.Finding finding) {
-        if (stopReason() == null) {
+        if (stopReason() == null && !isExcused.test(finding)) {
             counts.merge(finding.outcome(), 1L, Long::sum);
             bytes += finding.sizeBytes();
             listener.accept(finding);

@@ -13,6 +13,8 @@ import io.keplerfs.base.async.Times;
 import io.keplerfs.base.encryption.WrappingKeys;
 import io.keplerfs.follow.targets.KeyRefusedException;
 import io.keplerfs.follow.targets.TargetLink;
+import io.keplerfs.inner.InnerBucket;
+import io.keplerfs.inner.KeyState;
 import io.keplerfs.restore.StateDate;
 import java.io.FilterInputStream;
 import java.io.IOException;
@@ -21,6 +23,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Function;
 import java.util.function.UnaryOperator;
 
 /**
@@ -32,6 +35,8 @@ import java.util.function.UnaryOperator;
  *   <li>It reads the source again, and repeats if that has changed. A node that was paused past its lease may have written over the
  *       work of its successor, where a condition could not tell. If there is no successor, a busy file is left to the feed and its {@link Pacing}.
  * </ol>
+ *
+ * @param isExact whether it also sends the {@link VersionStamp} and the {@link OlderVersions}. The source is then that of a node
  */
 record KeyCopy(
         Bucket source,
@@ -43,7 +48,8 @@ record KeyCopy(
         TargetLink link,
         WrappingKeys keys,
         boolean deletes,
-        Announcer announcer) {
+        Announcer announcer,
+        boolean isExact) {
     /** A key that changes faster than it is copied must not hold up the others. The feed names it again. */
     private static final int MOST_ROUNDS = 4;
 
@@ -76,6 +82,15 @@ record KeyCopy(
     }
 
     Result run(String key) throws IOException {
+        History history = new History(key);
+        Result result = run(key, history);
+        if (result.origin.isEmpty() && history.isObsolete) {
+            history.versions.deleteList(key);
+        }
+        return new Result(result.origin, result.sentBytes + history.sentBytes, result.isKept);
+    }
+
+    private Result run(String key, History history) throws IOException {
         Result result = new Result(Optional.empty(), 0, false);
         for (int round = 1; round <= MOST_ROUNDS; round++) {
             boolean isNew = round == 1 && names.lacks(SiteKeys.ofCopy(key));
@@ -84,15 +99,19 @@ record KeyCopy(
             if (isNew && file.isEmpty()) {
                 // No condition would notice a copy that a former holder of the lease has written after the listing.
                 continue;
-            } else if (isInOrder(copy, file)) {
-                if (file.isPresent()) {
-                    repair(copy.orElseThrow(), file.get());
-                }
-                return new Result(copy.flatMap(Site.Entry::origin), result.sentBytes, file.isEmpty());
             }
             Written written;
             try {
-                written = write(key, copy, file, round == 1);
+                Optional<VersionStamp> stamp = isExact ? history.send(file, copy) : Optional.empty();
+                if (isInOrder(copy, file, stamp)) {
+                    if (file.isPresent()) {
+                        repair(copy.orElseThrow(), file.get());
+                    }
+                    return new Result(copy.flatMap(Site.Entry::origin), result.sentBytes, file.isEmpty());
+                }
+                written = file.isPresent()
+                        ? write(SiteKeys.ofCopy(key), copy, file.get(), stamp, round == 1)
+                        : delete(key, copy.orElseThrow());
             } catch (UnreadableException unreadable) {
                 if (round == MOST_ROUNDS) {
                     throw new KeyRefusedException(
@@ -122,6 +141,49 @@ record KeyCopy(
         return result;
     }
 
+    /** Sends all of one key but its current copy, and remembers what that has done. */
+    private final class History implements OlderVersions.Sender {
+        private final String key;
+        private final OlderVersions versions = new OlderVersions(site, names, guard, this);
+        private boolean isObsolete;
+        private long sentBytes;
+
+        History(String key) {
+            this.key = key;
+        }
+
+        /**
+         * Returns the stamp for the current copy. The versions are read after the file, so they include each one that its copy replaces.
+         */
+        Optional<VersionStamp> send(Optional<FileSnapshot> file, Optional<Site.Entry> copy) throws IOException {
+            OlderVersions.Result sent = versions.send(key);
+            isObsolete = sent.isObsolete();
+            sentBytes += sent.sentBytes();
+            return file.map(FileSnapshot::info).map(info -> sent.stampOf(info, copy));
+        }
+
+        @Override
+        public KeyState stateOf(String ofKey) throws IOException {
+            try {
+                return InnerBucket.require(source).stateOf(ofKey);
+            } catch (UnavailableException lacksPageOfVersions) {
+                throw new UnreadableException(lacksPageOfVersions);
+            }
+        }
+
+        @Override
+        public long send(String name, Optional<Site.Entry> copy, FileInfo version, VersionStamp stamp)
+                throws IOException {
+            FileSnapshot file;
+            try {
+                file = PlainView.ofVersion(site, source, version);
+            } catch (NotFoundException removedMeanwhile) {
+                throw new PreconditionFailedException("the version is gone", removedMeanwhile);
+            }
+            return write(name, copy, file, Optional.of(stamp), true).sentBytes;
+        }
+    }
+
     private boolean isLeftToFeed(Optional<FileSnapshot> sent) throws IOException {
         return sent.isPresent() && Pacing.appliesTo(sent.get().info()) && guard.hasLastStep();
     }
@@ -133,18 +195,35 @@ record KeyCopy(
         }
     }
 
-    private boolean isInOrder(Optional<Site.Entry> copy, Optional<FileSnapshot> file) {
+    private boolean isInOrder(Optional<Site.Entry> copy, Optional<FileSnapshot> file, Optional<VersionStamp> stamp) {
         if (file.isEmpty() || copy.isEmpty()) {
             return file.isEmpty() && (copy.isEmpty() || !deletes);
         }
         FileInfo info = file.get().info();
         try {
             return isOfVersion(copy.get(), info)
+                    && hasStamp(copy.get(), info, stamp)
                     && (!info.isEncrypted() || CopySeal.isCurrent(copy.get(), StoredContent.of(file.get()), keys));
         } catch (KeplerException lacksTableOfParts) {
             // The write fails in the same way, and decides what follows.
             return false;
         }
+    }
+
+    /**
+     * A copy of an earlier release is not sent again for its id alone. Its file is the original, or one that a restore has made of it.
+     *
+     * @param copy has an origin
+     */
+    private static boolean hasStamp(Site.Entry copy, FileInfo file, Optional<VersionStamp> wanted) {
+        Origin origin = copy.origin().orElseThrow();
+        if (wanted.isEmpty() || origin.stamp().isPresent()) {
+            return wanted.isEmpty() || origin.stamp().equals(wanted);
+        }
+        return wanted.get().isOrdinary()
+                && (CopySeal.isOfVersion(origin, file)
+                        || file.version().equals(VersionStamp.idFor(origin))
+                        || StateDate.of(file, Instant.MIN).writer() == StateDate.Writer.MIRROR_RESTORE);
     }
 
     static boolean isOfVersion(Site.Entry copy, FileInfo file) {
@@ -160,26 +239,30 @@ record KeyCopy(
     }
 
     static boolean hasChanged(Bucket source, String key, Optional<FileSnapshot> before) throws KeplerException {
+        Function<FileInfo, List<Object>> state =
+                file -> List.of(Fingerprint.of(file), file.notes().hold());
         return !source.find(key)
-                .map(Fingerprint::of)
-                .equals(before.map(PlainView::storedInfo).map(Fingerprint::of));
+                .map(state)
+                .equals(before.map(PlainView::storedInfo).map(state));
+    }
+
+    private Written delete(String key, Site.Entry copy) throws IOException {
+        guard.requireNotNewer(copy);
+        announcer.announceDeletes(List.of(key));
+        guard.requireRunning();
+        site.delete(copy.key(), copy.etag());
+        return new Written(Optional.empty(), 0);
     }
 
     /** @param mayReuse whether to try a server-side copy of the bytes that the site has, as after an append or the rotation of a key */
-    private Written write(String key, Optional<Site.Entry> copy, Optional<FileSnapshot> file, boolean mayReuse)
+    private Written write(
+            String name, Optional<Site.Entry> copy, FileSnapshot file, Optional<VersionStamp> stamp, boolean mayReuse)
             throws IOException {
-        if (file.isEmpty()) {
-            guard.requireNotNewer(copy.orElseThrow());
-            announcer.announceDeletes(List.of(key));
-            guard.requireRunning();
-            site.delete(copy.get().key(), copy.get().etag());
-            return new Written(Optional.empty(), 0);
-        }
-        FileInfo info = file.get().info();
+        FileInfo info = file.info();
         Site.Content content;
         String sha256;
         try {
-            content = inMemoryIfSmall(new Filtered(StoredContent.of(file.get()), this::stoppable, this::stoppable));
+            content = inMemoryIfSmall(new Filtered(StoredContent.of(file), this::stoppable, this::stoppable));
             sha256 = CheckedStream.sha256(content);
         } catch (UnavailableException | NotFoundException lacksChunks) {
             throw new UnreadableException(lacksChunks);
@@ -187,20 +270,23 @@ record KeyCopy(
         if (copy.isPresent()) {
             if (looksLike(copy.get(), info)
                     && copy.get().origin().orElseThrow().sha256().equals(sha256)
+                    && hasStamp(copy.get(), info, stamp)
                     && CopySeal.isCurrent(copy.get(), content, keys)) {
-                repair(copy.get(), file.get());
+                repair(copy.get(), file);
                 return new Written(copy.get().origin(), 0);
             }
             guard.requireNotNewer(copy.get());
         }
-        String name = SiteKeys.ofCopy(key);
         Origin origin = CopySeal.sealed(
-                new Origin(Fingerprint.of(info), sha256, dateOf(info, copy), guard.mark()), name, content, keys);
+                new Origin(Fingerprint.of(info), sha256, dateOf(info, copy), guard.mark()).withStamp(stamp),
+                name,
+                content,
+                keys);
         guard.requireUnpromoted();
         guard.requireRunning();
         names.add(name);
         if (mayReuse
-                && info.isEncrypted()
+                && (info.isEncrypted() || (stamp.isPresent() && info.sizeBytes() > SMALL_BYTES))
                 && copy.isPresent()
                 && hasBytes(copy.get(), info.sizeBytes(), sha256)
                 && site.redescribe(copy.get(), origin, content.description())) {

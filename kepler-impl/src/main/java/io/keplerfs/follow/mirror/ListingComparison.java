@@ -64,6 +64,12 @@ record ListingComparison(Bucket source, Site site, boolean deletes, boolean name
                     .flatMap(key -> SiteKeys.ofFile(key).stream())
                     .forEach(differing);
         }
+        for (String name : sizes.keySet()) {
+            // Only a delivery finds out whether the older versions of a key are in order.
+            if (isInStep.test(name)) {
+                OlderVersions.keyOfList(site, name).ifPresent(differing);
+            }
+        }
         return end;
     }
 

@@ -9,6 +9,8 @@ import io.keplerfs.NotFoundException;
 import io.keplerfs.PreconditionFailedException;
 import io.keplerfs.admin.MirrorCopy;
 import io.keplerfs.base.rules.CopyGrants;
+import io.keplerfs.folder.PrefixWatch;
+import io.keplerfs.follow.feed.MirrorStart;
 import io.keplerfs.follow.mirror.index.KeySelection;
 import io.keplerfs.follow.recovery.ClientDeletes;
 import io.keplerfs.follow.recovery.ProgressMeter;
@@ -29,6 +31,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.Set;
 import java.util.function.Consumer;
 import java.util.function.UnaryOperator;
 
@@ -43,7 +46,15 @@ record MirrorRestore(
         Consumer<String> warnings,
         Optional<BucketSettings> settingsOfApply,
         ProgressMeter meter,
-        MirrorRuns.Stored runs) {
+        MirrorRuns.Stored runs,
+        Optional<Exact> exact) {
+    /**
+     * Asks for an {@link ExactRestore}.
+     *
+     * @param start hears where the mirror can begin, if the index tells what the bucket now has
+     */
+    record Exact(SiteCopy.Terms terms, Consumer<MirrorStart> start) {}
+
     InnerCopy.Restored run() throws IOException {
         if (options.time().isPresent() && !walk.insist(site::keepsVersions)) {
             throw new InvalidRequestException(site.whyNoVersions() + ", so no earlier state can be restored");
@@ -284,7 +295,9 @@ record MirrorRestore(
                 options);
         CopyChoice copies = new CopyChoice(site, walk, selected, proof, files);
         meter.begin(expected);
-        if (options.time().isPresent()) {
+        if (exact.isPresent()) {
+            restoreExactly(exact.get(), files, destination);
+        } else if (options.time().isPresent()) {
             copies.restoreAt(options.time().get());
         } else {
             copies.restoreCurrent();
@@ -300,6 +313,7 @@ record MirrorRestore(
         }
         // In an apply, the adoption names these files.
         if (replacesOriginal
+                && exact.isEmpty()
                 && settingsOfApply.isEmpty()
                 && ofGaps != Stage.NEW
                 && selection().isAll()
@@ -316,6 +330,22 @@ record MirrorRestore(
                 finish(destination, plan, report, leavesMarks),
                 grants,
                 ownsBackup ? InnerCopy.Role.OWNER : ofOthers);
+    }
+
+    /** The cursor is taken before the bucket gets its rules of expiry, whose deletes the mirror must send. */
+    private void restoreExactly(Exact asked, FileRestore files, RestoreDestination destination) throws IOException {
+        BucketInfo bucket = walk.insist(() -> cluster.bucketInfo(name));
+        boolean isEmpty = files.plan().present().versioning() == BucketSettings.Versioning.OFF
+                && !walk.insist(() -> destination.hasFiles(""));
+        ExactRestore restore = new ExactRestore(files, walk, asked.terms, bucket.createdAt(), isEmpty);
+        restore.run();
+
+        Optional<String> note = files.proof().noteOfIndex();
+        Optional<Set<String>> due = restore.unindexedKeys();
+        if (note.isPresent() && due.isPresent()) {
+            String cursor = walk.insist(() -> new PrefixWatch(files.bucket(), "").cursorOfNow());
+            asked.start.accept(new MirrorStart(cursor, note.get(), due.get()));
+        }
     }
 
     private void refuseIfAllAreDeleted(SelectedCopies selected) throws IOException {

@@ -23,12 +23,21 @@ import java.util.stream.Stream;
  * restore. That is also the date of a restore to a time if the bucket or the site may have had a later state.
  * One leading zero of the step marks a MAC, and two mark a checksum.
  *
+ * <p>The mirror of the setting {@code backup} adds a {@link VersionStamp}. S3 has it in a header of its own, which earlier releases
+ * ignore. At KeplerFS, it follows the text after a blank.
+ *
  * @param fingerprint see {@link Fingerprint}
  * @param sha256 of all bytes of the file
  * @param writtenAt the date of the version in its own cluster
  * @param mark how far the mirror had come when it made the copy
  */
-public record Origin(String fingerprint, String sha256, Instant writtenAt, MirrorMark mark, Seal seal) {
+public record Origin(
+        String fingerprint,
+        String sha256,
+        Instant writtenAt,
+        MirrorMark mark,
+        Seal seal,
+        Optional<VersionStamp> stamp) {
     /** What the first half of the fingerprint is. Without a seal, it stands for the id of the version. */
     public enum Seal {
         NONE(""),
@@ -50,14 +59,22 @@ public record Origin(String fingerprint, String sha256, Instant writtenAt, Mirro
     }
 
     private static final Pattern TEXT =
-            Pattern.compile("1 ([0-9a-f]{32}) ([0-9a-f]{64}) (-?[0-9]{1,18}) ([0-9a-f]{16}) ([0-9]{1,18})");
+            Pattern.compile("1 ([0-9a-f]{32}) ([0-9a-f]{64}) (-?[0-9]{1,18}) ([0-9a-f]{16}) ([0-9]{1,18})(?: (.+))?");
 
     public Origin(String fingerprint, String sha256, Instant writtenAt, MirrorMark mark) {
         this(fingerprint, sha256, writtenAt, mark, Seal.NONE);
     }
 
+    public Origin(String fingerprint, String sha256, Instant writtenAt, MirrorMark mark, Seal seal) {
+        this(fingerprint, sha256, writtenAt, mark, seal, Optional.empty());
+    }
+
+    Origin withStamp(Optional<VersionStamp> other) {
+        return new Origin(fingerprint, sha256, writtenAt, mark, seal, other);
+    }
+
     Origin withSeal(Seal kind, String digits) {
-        return new Origin(digits + fingerprint.substring(CopyNotes.HALF), sha256, writtenAt, mark, kind);
+        return new Origin(digits + fingerprint.substring(CopyNotes.HALF), sha256, writtenAt, mark, kind, stamp);
     }
 
     String sealDigits() {
@@ -65,6 +82,10 @@ public record Origin(String fingerprint, String sha256, Instant writtenAt, Mirro
     }
 
     public String toText() {
+        return toTextWithoutStamp() + stamp.map(known -> " " + known.toText()).orElse("");
+    }
+
+    public String toTextWithoutStamp() {
         return "1 " + fingerprint + " " + sha256 + " " + writtenAt.toEpochMilli() + " " + mark.run() + " " + seal.zeros
                 + mark.step();
     }
@@ -82,13 +103,18 @@ public record Origin(String fingerprint, String sha256, Instant writtenAt, Mirro
     /** Empty if this is no text of an origin. The file then counts as one that no mirror has written. */
     public static Optional<Origin> parse(String text) {
         Matcher fields = TEXT.matcher(text);
-        return fields.matches()
+        if (!fields.matches()) {
+            return Optional.empty();
+        }
+        Optional<VersionStamp> stamp = Optional.ofNullable(fields.group(6)).flatMap(VersionStamp::parse);
+        return stamp.isPresent() || fields.group(6) == null
                 ? Optional.of(new Origin(
                         fields.group(1),
                         fields.group(2),
                         Instant.ofEpochMilli(Long.parseLong(fields.group(3))),
                         new MirrorMark(fields.group(4), Long.parseLong(fields.group(5))),
-                        Seal.before(fields.group(5))))
+                        Seal.before(fields.group(5)),
+                        stamp))
                 : Optional.empty();
     }
 }

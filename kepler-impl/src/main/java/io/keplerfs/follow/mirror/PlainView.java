@@ -9,6 +9,7 @@ import io.keplerfs.KeplerException;
 import io.keplerfs.NotFoundException;
 import io.keplerfs.Notes;
 import io.keplerfs.PartInfo;
+import io.keplerfs.Versions;
 import io.keplerfs.base.encryption.SaltedTag;
 import io.keplerfs.base.encryption.WrappedKey;
 import io.keplerfs.text.S3Notes;
@@ -42,6 +43,23 @@ record PlainView(FileSnapshot content) implements FileSnapshot {
             // A writer of stored bytes can give the note any text.
             return stored;
         }
+    }
+
+    /** One version of a file, as the mirror sends it to this site. */
+    static FileSnapshot ofVersion(Site site, Bucket source, FileInfo version) throws IOException {
+        Versions versions = source.versions();
+        if (WrappedKey.isUnprotectedIn(version.notes()) && site.encryptsPlainFiles()) {
+            try {
+                FileSnapshot content = versions.snapshot(version.key(), version.version(), GetOptions.defaults());
+                if (WrappedKey.isUnprotectedIn(content.info().notes())) {
+                    return new PlainView(content);
+                }
+            } catch (ForbiddenException noDataKey) {
+                // A writer of stored bytes can give the note any text.
+            }
+        }
+        return versions.snapshot(
+                version.key(), version.version(), GetOptions.defaults().withStoredBytes());
     }
 
     /** Describes the version that is behind a result of {@link #findFor}. */

@@ -127,6 +127,15 @@ public interface Site extends AutoCloseable {
     /** Finds the rest of what {@link #put} has stored. Every stream of the result has the bytes of this entry, or fails. */
     Content open(Entry entry) throws IOException;
 
+    /** As {@link #stat} of the current file and then {@link #open}, but it may read the bytes with the same request. */
+    default Optional<Opened> openSmall(String key) throws IOException {
+        Optional<Entry> entry = stat(key, Optional.empty());
+        return entry.isEmpty() ? Optional.empty() : Optional.of(new Opened(entry.get(), open(entry.get())));
+    }
+
+    /** One version of a file at the site, ready to be read. */
+    record Opened(Entry entry, Content content) {}
+
     /**
      * Writes a file, whole or not at all. A failure of the content's stream fails the put. A site without conditions ignores
      * {@code seen}.
@@ -146,7 +155,7 @@ public interface Site extends AutoCloseable {
     }
 
     /**
-     * Gives a current, encrypted file another origin and description with a server-side copy. The site keeps the earlier version as for a put.
+     * Gives a current file another origin and description with a server-side copy. The site keeps the earlier version as for a put.
      *
      * @return false if the site cannot do it. The caller then puts the file. If the attempt has changed it, the condition of that put fails
      */

@@ -13,6 +13,7 @@ import io.keplerfs.admin.MirrorCopy;
 import io.keplerfs.admin.MirrorOptions;
 import io.keplerfs.admin.Mirrors;
 import io.keplerfs.base.notes.FollowRule;
+import io.keplerfs.follow.feed.MirrorStart;
 import io.keplerfs.follow.feed.SystemBucket;
 import io.keplerfs.follow.recovery.RecoveryMarks;
 import io.keplerfs.follow.recovery.RecoveryMarks.Mark;
@@ -25,6 +26,7 @@ import io.keplerfs.restore.RestorePlan;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
@@ -97,25 +99,79 @@ public final class SiteCopy implements InnerCopy {
     @Override
     public Restored restoreWithAdvice(RestoreOptions options, Consumer<Finding> listener, Consumer<String> warnings)
             throws IOException {
-        return walk(
-                listener,
-                walk -> new MirrorRestore(
-                                cluster,
-                                bucket,
-                                site,
-                                walk,
-                                options,
-                                link.clock(),
-                                warnings,
-                                settingsOfApply,
-                                walk.measure(bucket, BackupProgress.Step.RESTORE, progress),
-                                storedRuns())
-                        .run());
+        return walk(listener, walk -> restore(walk, options, warnings, Optional.empty()));
+    }
+
+    private Restored restore(
+            FileWalk walk, RestoreOptions options, Consumer<String> warnings, Optional<MirrorRestore.Exact> exact)
+            throws IOException {
+        return new MirrorRestore(
+                        cluster,
+                        bucket,
+                        site,
+                        walk,
+                        options,
+                        link.clock(),
+                        warnings,
+                        settingsOfApply,
+                        walk.measure(bucket, BackupProgress.Step.RESTORE, progress),
+                        storedRuns(),
+                        exact)
+                .run();
+    }
+
+    /** What a target adds to a bucket that an empty cluster restores. */
+    public enum Layer {
+        ONLY,
+        /** The backup of another cluster, which has the files that the own backup has not got yet. */
+        BASE,
+        OVER_BASE
+    }
+
+    /** @param givenUp the keys of the findings that an operator has accepted */
+    public record Terms(Layer layer, Set<String> givenUp) {
+        public Terms {
+            givenUp = Set.copyOf(givenUp);
+        }
+
+        private boolean excuses(Finding finding) {
+            return finding.outcome().needsALook()
+                    && (givenUp.contains(finding.key())
+                            || (layer == Layer.OVER_BASE
+                                    && finding.ofBackup()
+                                    && finding.outcome() == Outcome.MISSING));
+        }
+    }
+
+    /**
+     * Restores the bucket of a cluster that serves no calls yet, with the ids, dates, holds, tokens and older versions of its files. It
+     * needs the cluster of a node.
+     *
+     * @param isOwn whether this cluster will mirror to the site. After a whole restore, that mirror skips the files that it has brought
+     */
+    public Report restoreExactly(Terms terms, boolean isOwn, Consumer<Finding> listener, Consumer<String> warnings)
+            throws IOException {
+        List<MirrorStart> start = new ArrayList<>();
+        Report report = walk(ExactRestore.WORKERS, listener, walk -> {
+            walk.excuse(terms::excuses);
+            RestoreOptions options = RestoreOptions.defaults().withOverwrite(terms.layer == Layer.OVER_BASE);
+            return restore(walk, options, warnings, Optional.of(new MirrorRestore.Exact(terms, start::add)))
+                    .report();
+        });
+        if (isOwn && report.isClean() && terms.equals(new Terms(Layer.ONLY, Set.of())) && !start.isEmpty()) {
+            start.get(0)
+                    .store(cluster, link.target().name(), source(), link.clock().clusterMillis());
+        }
+        return report;
+    }
+
+    private <R> R walk(Consumer<Finding> listener, FileWalk.Plan<R> plan) throws IOException {
+        return walk(WORKERS, listener, plan);
     }
 
     /** A policy or a disabled KMS key may refuse a whole folder. That costs only these files, while the site lists its copies. */
-    private <R> R walk(Consumer<Finding> listener, FileWalk.Plan<R> plan) throws IOException {
-        return FileWalk.execute(link, WORKERS, listener, walk -> {
+    private <R> R walk(int workers, Consumer<Finding> listener, FileWalk.Plan<R> plan) throws IOException {
+        return FileWalk.execute(link, workers, listener, walk -> {
             walk.continueWhile(
                     () -> site.list(Optional.empty()),
                     failure -> failure instanceof ForbiddenException refused && !refused.isQuotaExceeded());
@@ -129,7 +185,7 @@ public final class SiteCopy implements InnerCopy {
     }
 
     @Override
-    public InnerCopy withProgress(Consumer<BackupProgress> listener) {
+    public SiteCopy withProgress(Consumer<BackupProgress> listener) {
         return new SiteCopy(
                 cluster, bucket, site, link, settingsOfApply, Objects.requireNonNull(listener, "listener"), ownerTags);
     }

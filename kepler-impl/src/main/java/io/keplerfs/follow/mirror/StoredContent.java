@@ -90,6 +90,19 @@ record StoredContent(FileSnapshot file, Site.Description description) implements
                 () -> withId.apply(options));
     }
 
+    /** As {@link #write}, for a small file without parts. An array needs no turn among the uploads of the node. */
+    static FileInfo writeSmall(
+            Bucket bucket,
+            String key,
+            Site.Description description,
+            byte[] bytes,
+            Optional<String> seen,
+            UnaryOperator<PutOptions> withId)
+            throws KeplerException {
+        return bucket.put(
+                key, bytes, withId.apply(BucketRules.forBytesOf(description.notes(), optionsOf(description, seen))));
+    }
+
     /**
      * As {@link #write}, for a file with parts.
      *

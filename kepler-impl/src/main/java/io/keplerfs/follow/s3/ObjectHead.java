@@ -11,6 +11,7 @@ import java.util.OptionalLong;
 /** What a HEAD says of a name. */
 record ObjectHead(int status, AnswerHeaders headers) {
     static final String ORIGIN = "x-amz-meta-kepler-origin";
+    static final String STAMP = "x-amz-meta-kepler-version";
 
     static ObjectHead of(S3Sender sender, String name, Optional<String> version) throws IOException {
         TargetAnswer answer = sender.head(SiteRequest.of("HEAD", name).withVersion(version));
@@ -56,6 +57,7 @@ record ObjectHead(int status, AnswerHeaders headers) {
     }
 
     Optional<Origin> origin() {
-        return metadata(headers, ORIGIN).flatMap(Origin::parse);
+        String stamp = metadata(headers, STAMP).map(text -> " " + text).orElse("");
+        return metadata(headers, ORIGIN).flatMap(text -> Origin.parse(text + stamp));
     }
 }

@@ -74,6 +74,13 @@ final class ProviderMock implements AutoCloseable {
         return Instant.parse("2026-01-01T00:00:00Z").plusSeconds(60L * step);
     }
 
+    synchronized List<String> currentNames() {
+        return objects.stream()
+                .filter(object -> object.deletedAt == null)
+                .map(object -> object.name)
+                .toList();
+    }
+
     /** Adds empty objects without a request. */
     synchronized void fill(List<String> names) {
         for (String name : names) {

@@ -4,6 +4,7 @@ import io.keplerfs.cluster.view.View;
 import io.keplerfs.sim.whole.World;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 import java.util.function.BooleanSupplier;
 import java.util.stream.Stream;
 
@@ -46,8 +47,10 @@ final class BackupScenes {
 
     /** The strategy "Recreate", or a scale to zero and back. */
     void recreate(List<Instance> old) {
+        Optional<StoreImage> before = run.archive.change(12);
         stopAll(old);
         replaceCluster(old.size());
+        before.ifPresent(run.archive::requireSameAs);
     }
 
     /** The signals arrive together, or each when the instance before has ended. */

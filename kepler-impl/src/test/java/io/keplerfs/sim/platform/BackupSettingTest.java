@@ -452,10 +452,11 @@ class BackupSettingTest {
             try (SeedDatabase copy = run.platform.database.copy()) {
                 copy.age(Duration.ofHours(5));
                 String changed = keys.get(0);
-                run.offsite().unwritable.add(keys.get(59));
+                run.offsite().unwritable.addAll(List.of(changed, keys.get(59)));
                 Instance first = run.platform.startStranger(copy);
                 run.world.becomesTrue(first::servesFiles, Duration.ofMinutes(2));
                 done(run, first, bucket -> bucket.putAsync(changed, new byte[3]));
+                run.offsite().unwritable.remove(changed);
                 run.world.pass(Duration.ofSeconds(20));
                 run.platform.kill(first);
                 run.offsite().unwritable.clear();

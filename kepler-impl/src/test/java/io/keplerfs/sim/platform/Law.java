@@ -47,7 +47,9 @@ enum Law {
     /** With temporary disks and a backup, clean stops of all instances lose nothing, if the target answers within the grace period. */
     LAST_STOP,
     /** A restore brings back every bucket with its settings, its quota and its mirror, and the access keys. It brings none that was deleted. */
-    WHOLE_CLUSTER;
+    WHOLE_CLUSTER,
+    /** A restored cluster has the same buckets, settings, versions, ids, dates, notes, holds, tokens, quotas and access keys. */
+    SAME_STORE;
 
     @Override
     @SuppressWarnings("EnumOrdinal") // the order of the laws is their numbering

@@ -13,6 +13,7 @@ import io.keplerfs.sim.whole.WholeNode;
 import io.keplerfs.sim.whole.World;
 import io.keplerfs.values.Target;
 import java.io.IOException;
+import java.lang.reflect.InvocationHandler;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Proxy;
 import java.time.Duration;
@@ -113,6 +114,8 @@ final class Offsite {
                     // No key of a KeplerFS target is safe from removing versions, and the warning would hide others.
                     if (method.getName().equals("adviceIfKeyRemovesVersions")) {
                         return Optional.empty();
+                    } else if (method.getName().equals("openSmall")) {
+                        return InvocationHandler.invokeDefault(self, method, arguments);
                     } else if (method.getExceptionTypes().length > 0) {
                         admit(new Request(sender, method.getName(), keyIn(method.getName(), arguments)));
                     }

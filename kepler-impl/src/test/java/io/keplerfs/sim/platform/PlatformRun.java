@@ -22,6 +22,7 @@ final class PlatformRun {
     final Platform platform;
     final Traffic traffic;
     final Judge judge;
+    final Archive archive;
 
     private @Nullable Offsite offsite;
 
@@ -31,6 +32,7 @@ final class PlatformRun {
         platform = new Platform(this);
         traffic = new Traffic(this);
         judge = new Judge(this);
+        archive = new Archive(this);
     }
 
     /** The target of the backup, if the plan has one. */

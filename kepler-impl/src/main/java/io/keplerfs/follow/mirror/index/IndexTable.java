@@ -1,5 +1,7 @@
 package io.keplerfs.follow.mirror.index;
 
+import com.google.common.cache.Cache;
+import com.google.common.cache.CacheBuilder;
 import com.google.common.collect.Lists;
 import com.google.common.io.FileBackedOutputStream;
 import io.keplerfs.spi.RegisterKey;
@@ -14,7 +16,6 @@ import java.util.NavigableMap;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.stream.IntStream;
-import org.jspecify.annotations.Nullable;
 
 /**
  * The files of an index, to be looked up and ticked off in any order, since not every server lists in the order of the keys. A large
@@ -31,20 +32,22 @@ public final class IndexTable implements Closeable {
 
     private record Block(long offset, int length, int firstLine) {}
 
-    private final Coverage coverage;
+    private final IndexHead head;
     private final FileBackedOutputStream spool = new FileBackedOutputStream(BYTES_IN_MEMORY);
     private final NavigableMap<String, Block> byFirstKey = new TreeMap<>(RegisterKey::compareKeys);
     private final BitSet ticked = new BitSet();
     private long spooledBytes;
-    private @Nullable Block cachedBlock;
-    private List<IndexLine> cachedLines = List.of();
 
-    private IndexTable(Coverage coverage) {
-        this.coverage = coverage;
+    /** The workers of a restore are at neighbouring keys, which lie in a few blocks. */
+    private final Cache<Block, List<IndexLine>> recent =
+            CacheBuilder.newBuilder().concurrencyLevel(1).maximumSize(4).build();
+
+    private IndexTable(IndexHead head) {
+        this.head = head;
     }
 
     static IndexTable of(IndexHead head, KeySelection selection, MergedLines.Parts parts) throws IOException {
-        IndexTable table = new IndexTable(head.coverage());
+        IndexTable table = new IndexTable(head);
         try {
             MergedLines lines = MergedLines.from(selection, head, parts);
             List<IndexLine> block = new ArrayList<>();
@@ -75,7 +78,15 @@ public final class IndexTable implements Closeable {
     }
 
     public Coverage coverage() {
-        return coverage;
+        return head.coverage();
+    }
+
+    public String id() {
+        return head.id();
+    }
+
+    public long serial() {
+        return head.serial();
     }
 
     /** Empty if the bucket had no such file. */
@@ -119,13 +130,14 @@ public final class IndexTable implements Closeable {
     }
 
     private List<IndexLine> linesOf(Block block) throws IOException {
-        if (!block.equals(cachedBlock)) {
+        List<IndexLine> lines = recent.getIfPresent(block);
+        if (lines == null) {
             byte[] bytes =
                     spool.asByteSource().slice(block.offset(), block.length()).read();
-            cachedLines = IndexFormat.decodePart("in its temporary file", bytes);
-            cachedBlock = block;
+            lines = IndexFormat.decodePart("in its temporary file", bytes);
+            recent.put(block, lines);
         }
-        return cachedLines;
+        return lines;
     }
 
     @Override
