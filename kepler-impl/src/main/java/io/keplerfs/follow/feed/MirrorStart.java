@@ -1,11 +1,11 @@
 package io.keplerfs.follow.feed;
 
-import io.keplerfs.PreconditionFailedException;
 import io.keplerfs.Bucket;
 import io.keplerfs.BucketInfo;
 import io.keplerfs.Change;
 import io.keplerfs.KeplerCluster;
 import io.keplerfs.KeplerException;
+import io.keplerfs.PreconditionFailedException;
 import io.keplerfs.PutOptions;
 import io.keplerfs.values.VersionId;
 import java.util.Optional;
