@@ -10,6 +10,7 @@ import io.keplerfs.DeleteOptions;
 import io.keplerfs.FileInfo;
 import io.keplerfs.FileVersion;
 import io.keplerfs.ForbiddenException;
+import io.keplerfs.Hold;
 import io.keplerfs.Notes;
 import io.keplerfs.PutOptions;
 import io.keplerfs.admin.MirrorCopy.Finding;
@@ -20,6 +21,7 @@ import io.keplerfs.follow.mirror.VersionList.Line;
 import io.keplerfs.inner.CurrentNotes;
 import io.keplerfs.inner.InnerBucket;
 import io.keplerfs.inner.KeyState;
+import io.keplerfs.restore.RestoreDestination;
 import io.keplerfs.restore.UserFiles;
 import io.keplerfs.text.Excerpt;
 import io.keplerfs.values.VersionId;
@@ -68,9 +70,12 @@ final class ExactRestore {
     private final FileWalk walk;
     private final BackupProof proof;
     private final FileRestore rules;
+    private final RestoreDestination destination;
     private final SiteCopy.Terms terms;
     private final Instant unchangedIfBefore;
     private final Semaphore freeBytes = new Semaphore(BUDGET_BYTES);
+
+    private volatile BucketSettings settings;
 
     /** Whether a key has nothing until its current copy is written, so that it need not be read. */
     private volatile boolean isEmpty;
@@ -88,12 +93,20 @@ final class ExactRestore {
      * @param beganAt when the first pass has begun
      * @param isEmpty whether the bucket has no file, and keeps no versions
      */
-    ExactRestore(FileRestore rules, FileWalk walk, SiteCopy.Terms terms, Instant beganAt, boolean isEmpty) {
+    ExactRestore(
+            FileRestore rules,
+            FileWalk walk,
+            RestoreDestination destination,
+            SiteCopy.Terms terms,
+            Instant beganAt,
+            boolean isEmpty) {
         this.bucket = InnerBucket.require(rules.bucket());
         this.site = rules.site();
         this.proof = rules.proof();
         this.walk = walk;
         this.rules = rules;
+        this.destination = destination;
+        this.settings = rules.plan().present();
         this.terms = terms;
         this.isEmpty = isEmpty;
         this.unchangedIfBefore =
@@ -236,6 +249,7 @@ final class ExactRestore {
             throws IOException {
         VersionStamp stamp = line.stamp();
         if (line.isMarker()) {
+            allow(stamp);
             bucket.restoreMarker(key, fenced(sameAs(stamp, PutOptions.defaults()), token));
             return Optional.empty();
         }
@@ -389,6 +403,7 @@ final class ExactRestore {
             throws IOException {
         Site.Content content = copy.content();
         requireSafe(key, copy);
+        allow(stamp);
         boolean isLock =
                 UserFiles.isLock(content.sizeBytes(), content.description().metadata());
         int share = content.sizeBytes() <= SMALL_BYTES ? 0 : (int) Math.min(content.sizeBytes(), STREAM_BYTES);
@@ -406,6 +421,22 @@ final class ExactRestore {
                     : StoredContent.write(bucket, key, description, bytes, replaced, options);
         } finally {
             freeBytes.release(share);
+        }
+    }
+
+    /** A copy can reach the target before the settings that have turned versions or holds on. */
+    private void allow(VersionStamp stamp) throws IOException {
+        UnaryOperator<BucketSettings> fitting = now -> {
+            boolean isHeld = !stamp.hold().equals(Hold.NONE);
+            BucketSettings versioned =
+                    (isHeld || stamp.versioned()) && now.versioning() == BucketSettings.Versioning.OFF
+                            ? now.withVersioning(BucketSettings.Versioning.ON)
+                            : now;
+            return isHeld && !now.holds() ? versioned.withHolds() : versioned;
+        };
+        BucketSettings known = settings;
+        if (!fitting.apply(known).equals(known)) {
+            settings = destination.change(fitting);
         }
     }
 

@@ -337,7 +337,7 @@ record MirrorRestore(
         BucketInfo bucket = walk.insist(() -> cluster.bucketInfo(name));
         boolean isEmpty = files.plan().present().versioning() == BucketSettings.Versioning.OFF
                 && !walk.insist(() -> destination.hasFiles(""));
-        ExactRestore restore = new ExactRestore(files, walk, asked.terms, bucket.createdAt(), isEmpty);
+        ExactRestore restore = new ExactRestore(files, walk, destination, asked.terms, bucket.createdAt(), isEmpty);
         restore.run();
 
         Optional<String> note = files.proof().noteOfIndex();

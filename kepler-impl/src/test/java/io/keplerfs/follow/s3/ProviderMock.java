@@ -1,5 +1,7 @@
 package io.keplerfs.follow.s3;
 
+import java.time.ZoneOffset;
+import java.time.format.DateTimeFormatter;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.sun.net.httpserver.Headers;
@@ -196,6 +198,10 @@ final class ProviderMock implements AutoCloseable {
             Headers headers = exchange.getResponseHeaders();
             found.get().headers.forEach(headers::set);
             headers.set("ETag", (provider == Cloud.R2 && isGet ? "W/" : "") + "\"e" + found.get().generation + "\"");
+            headers.set(
+                    "Last-Modified",
+                    DateTimeFormatter.RFC_1123_DATE_TIME.format(
+                            found.get().createdAt.atOffset(ZoneOffset.UTC)));
             headers.set("Content-Length", "" + found.get().bytes.length);
             reply(exchange, 200, found.get().bytes);
         }

@@ -1,8 +1,13 @@
 package io.keplerfs.sim.platform;
 
+import io.keplerfs.BucketSettings;
+import io.keplerfs.BucketSettings.Versioning;
 import io.keplerfs.IndeterminateException;
 import io.keplerfs.KeplerCluster;
 import io.keplerfs.UnavailableException;
+import io.keplerfs.admin.AccessKeyOptions;
+import io.keplerfs.admin.Quota;
+import io.keplerfs.inner.UploadPath;
 import io.keplerfs.sim.whole.SimThreads;
 import io.keplerfs.sim.whole.WholeNode;
 import io.keplerfs.sim.whole.World;
@@ -17,6 +22,12 @@ final class Archive {
     /** The backup has a change after this time, even if the instances are then killed. */
     private static final Duration DELIVERED_WITHIN = Duration.ofSeconds(30);
 
+    /** Its versioning is turned on and suspended again and again. */
+    private static final String SWITCHED = "drafts";
+
+    private static final String TRASH = new UploadPath(SWITCHED, "").trash();
+    private static final String VAULT = "vault";
+
     private final PlatformRun run;
     private final StoreChanges changes;
 
@@ -28,6 +39,7 @@ final class Archive {
     /** Returns the image of the cluster after so many changes. Empty if it has not answered. */
     Optional<StoreImage> change(int count) {
         Optional<Boolean> isDone = ask(cluster -> {
+            createBuckets(cluster);
             for (int left = count; left > 0; left--) {
                 changeOnce(cluster);
                 run.world.threads.sleep(run.world.upTo(1L << run.world.random.nextInt(11)));
@@ -38,8 +50,24 @@ final class Archive {
         return isDone.flatMap(done -> ask(StoreImage::of));
     }
 
+    private static void createBuckets(KeplerCluster cluster) throws IOException {
+        cluster.createBucket(SWITCHED);
+        cluster.createBucket(TRASH, BucketSettings.DEFAULTS.withNote(UploadPath.TRASH_MARK, SWITCHED));
+        cluster.createBucket(
+                VAULT, BucketSettings.DEFAULTS.withVersioning(Versioning.ON).withHolds());
+    }
+
     private void changeOnce(KeplerCluster cluster) throws IOException {
-        changes.changeFile(cluster, World.BUCKET);
+        int number = run.world.random.nextInt(1000);
+        switch (run.world.random.nextInt(30)) {
+            case 0 -> changes.switchVersioning(cluster, SWITCHED);
+            case 1 -> cluster.admin().quotas().set(VAULT, Quota.NONE.withFiles(10_000 + number));
+            case 2 -> cluster.admin().accessKeys().create(AccessKeyOptions.named("reader " + number));
+            case 3 -> cluster.changeBucket(VAULT, now -> now.withNote("team", "number " + number));
+            default ->
+                changes.changeFile(
+                        cluster, run.world.anyOf(List.of(World.BUCKET, SWITCHED, SWITCHED, TRASH, VAULT, VAULT)));
+        }
     }
 
     void requireSameAs(StoreImage before) {

@@ -47,7 +47,7 @@ final class BackupScenes {
 
     /** The strategy "Recreate", or a scale to zero and back. */
     void recreate(List<Instance> old) {
-        Optional<StoreImage> before = run.archive.change(12);
+        Optional<StoreImage> before = run.plan.hasArchive ? run.archive.change(20) : Optional.empty();
         stopAll(old);
         replaceCluster(old.size());
         before.ifPresent(run.archive::requireSameAs);

@@ -18,11 +18,12 @@ class ExactRestoreTest {
         PlatformPlan plan = new PlatformPlan(seed);
         plan.statesDisks = true;
         plan.hasBackup = true;
+        plan.hasArchive = true;
         return plan;
     }
 
     static LongStream seeds() {
-        return Seeds.range(Seeds.count(3));
+        return Seeds.range(Seeds.count(2));
     }
 
     /** The second restore reads what the mirror of a restored cluster has written. */
@@ -32,7 +33,7 @@ class ExactRestoreTest {
     void aClusterAndItsRestoreAreEqual(long seed) {
         PlatformRun done = PlatformRun.check(temporary(seed), run -> {
             for (int round = 0; round < 2; round++) {
-                assertThat(run.archive.change(80).orElseThrow().facts()).hasSizeGreaterThan(3);
+                assertThat(run.archive.change(150).orElseThrow().facts()).hasSizeGreaterThan(30);
                 new BackupScenes(run).recreate(run.platform.wanted());
             }
         });

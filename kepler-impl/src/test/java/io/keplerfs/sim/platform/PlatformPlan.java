@@ -65,6 +65,9 @@ final class PlatformPlan {
     /** Whether the application names a target as its backup. */
     boolean hasBackup;
 
+    /** Whether the {@link Archive} writes before each "Recreate" that restores, and compares afterwards. */
+    boolean hasArchive;
+
     /** Whether the first instances come with a rolling deploy, each when the one before is ready. */
     boolean isIntroduced;
 
@@ -129,6 +132,7 @@ final class PlatformPlan {
         SplittableRandom random = new SplittableRandom(seed);
         PlatformPlan plan = drawWithDisks(seed);
         plan.hasBackup = true;
+        plan.hasArchive = true;
         plan.keepsDisks = random.nextInt(4) == 0;
         plan.steps.clear();
         while (plan.steps.stream().noneMatch(step -> step.scene().compareTo(Scene.RECREATE) >= 0)) {
