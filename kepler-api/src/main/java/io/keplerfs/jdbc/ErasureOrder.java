@@ -86,7 +86,7 @@ record ErasureOrder(FileInfo file) {
                 .toEpochMilli());
     }
 
-    /** A restore into a new bucket gives each file a new time, so that the order cannot tell it from a later upload. */
+    /** A restore into a new bucket can give each file a new time, so that the order cannot tell it from a later upload. */
     boolean isOlderThanItsBucket(SweepSettings settings) throws KeplerException {
         return !note(BUCKET).equals(creationOfBucket(settings));
     }

@@ -120,7 +120,8 @@ public final class Settings {
 
     public static final Setting<List<String>> BACKUP_BUCKETS = declare(
                     "backup-buckets", "BACKUP_BUCKETS", LIST.checkedBy(Settings::checkBuckets), List.of())
-            .means("Further buckets that the backup covers. Your code creates them, for example with encryption");
+            .means(
+                    "Further buckets that have their own bucket at a target without the field bucket. Your code creates them");
 
     public static final Setting<String> RESTORE_FROM = declare(
                     "restore-from",

@@ -26,6 +26,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.function.Function;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.slf4j.Logger;
@@ -59,6 +60,8 @@ public final class MergeOrders {
     private final Function<Store.Snapshot, Set<Long>> settings;
     /** By the id of the other cluster. */
     private final Map<UUID, Meeting> meetings = new ConcurrentSkipListMap<>();
+
+    private volatile Predicate<UUID> isForbidden = other -> false;
 
     /** Which cluster may join the other one. */
     enum Joiner {
@@ -132,6 +135,11 @@ public final class MergeOrders {
                         .thenApply(answer -> answer.write().toMessage()));
     }
 
+    /** Keeps this cluster apart from those that match, whatever an operator orders. The test must not block. */
+    public void forbid(Predicate<UUID> others) {
+        isForbidden = others;
+    }
+
     /** Orders the merge with that cluster, and completes when a member has the order. Refused unless the two clusters are in contact. */
     public CompletableFuture<Void> order(UUID theirs) {
         UUID ours = views.clusterId().orElse(theirs);
@@ -188,9 +196,10 @@ public final class MergeOrders {
 
     /** Completes with the cluster that may join the other one now. Never fails. */
     CompletableFuture<Joiner> allow(UUID ours, UUID theirs, MemberInfo other) {
-        if (meeting(theirs)
-                .filter(met -> !met.isOrdered() && isWithin(ASK_EVERY, met))
-                .isPresent()) {
+        if (isForbidden.test(theirs)
+                || meeting(theirs)
+                        .filter(met -> !met.isOrdered() && isWithin(ASK_EVERY, met))
+                        .isPresent()) {
             return completedFuture(Joiner.NEITHER);
         }
         Request question = Request.question(ours, theirs);
@@ -250,7 +259,9 @@ public final class MergeOrders {
 
     private CompletableFuture<Answer> answer(Request request) {
         Optional<UUID> own = views.clusterId();
-        if (own.equals(Optional.of(request.theirs()))) {
+        if (isForbidden.test(own.equals(Optional.of(request.ours())) ? request.theirs() : request.ours())) {
+            return completedFuture(Answer.UNKNOWN);
+        } else if (own.equals(Optional.of(request.theirs()))) {
             return askMembers(Request.question(/* ours= */ request.theirs(), /* theirs= */ request.ours()));
         } else if (!own.equals(Optional.of(request.ours()))) {
             return completedFuture(Answer.UNKNOWN);

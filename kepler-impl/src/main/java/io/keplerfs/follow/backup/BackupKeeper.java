@@ -13,6 +13,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.Queue;
 import java.util.Set;
 import java.util.UUID;
@@ -78,6 +79,12 @@ public final class BackupKeeper {
     private volatile String problem = "";
     private volatile boolean isEnded;
 
+    /** The cluster that has lost its backup to a later generation, if it is that of this node. */
+    private volatile Optional<UUID> superseded = Optional.empty();
+
+    /** Confined to the thread. */
+    private OptionalLong asksForSuccessorAtNanos = OptionalLong.empty();
+
     /** Confined to the thread. Each start asks the target once, because the lease may have been released since the state was stored. */
     private boolean hasUpdated;
 
@@ -120,8 +127,18 @@ public final class BackupKeeper {
 
     /** Whether this cluster has got the backup, and so the files, of that one. */
     public boolean succeeds(UUID earlier) {
-        return own.isOpen()
-                && state().filter(state -> state.clusters().contains(earlier)).isPresent();
+        return own.isOpen() && hasAdoptedFrom(earlier);
+    }
+
+    private boolean hasAdoptedFrom(UUID earlier) {
+        return state().filter(
+                        state -> state.refusal().isEmpty() && state.clusters().contains(earlier))
+                .isPresent();
+    }
+
+    /** A merge of two generations would bring back each file that the later one has deleted. */
+    public boolean forbidsMergeWith(UUID other) {
+        return hasAdoptedFrom(other) || (superseded.isPresent() && superseded.equals(own.id()));
     }
 
     public Outlook outlook() {
@@ -190,6 +207,7 @@ public final class BackupKeeper {
                 pause = keep(CatalogUpdate.of(plan, environment, own), !waiting.isEmpty());
             }
             report("", null);
+            lookForSuccessor(environment, refusal().isPresent());
             if (!waiting.isEmpty()) {
                 answer(waiting);
             }
@@ -197,11 +215,45 @@ public final class BackupKeeper {
         } catch (IOException | RuntimeException failure) {
             waiting.forEach(request -> request.completeExceptionally(failure));
             BackupSetup.requireRunning(failure);
+            if (failure instanceof UnavailableException) {
+                // Disks that return without their majority learn it only from the target.
+                lookForSuccessor(environment, true);
+            }
             // Health reports an outage of the cluster by itself.
             if (!(failure instanceof KeplerException) || failure instanceof InvalidRequestException) {
                 report("the catalog of the backup is not up to date: " + failure.getMessage(), failure);
             }
             return LOOK_EVERY;
+        }
+    }
+
+    /** @param isInDoubt false if the last round has found that this cluster owns the backup */
+    private void lookForSuccessor(BackupEnvironment environment, boolean isInDoubt) {
+        Optional<UUID> self = own.id();
+        if (!isInDoubt || self.isEmpty() || plan.backup().isEmpty()) {
+            supersede(Optional.empty(), Optional.empty());
+            return;
+        } else if (asksForSuccessorAtNanos.stream()
+                .anyMatch(at -> !environment.clock().isDue(at))) {
+            return;
+        }
+        asksForSuccessorAtNanos = OptionalLong.of(environment.clock().after(LONGEST_PAUSE));
+        try (TargetLink link = environment.links().apply(plan.backup().get())) {
+            Optional<UUID> successor = BackupHome.find(BackupHome.candidates(link, environment.sites(), plan.buckets()))
+                    .map(BackupHome.Seen::catalog)
+                    .filter(catalog -> catalog.clusters().contains(self.get()) && !catalog.isOwnedBy(self.get()))
+                    .flatMap(Catalog::owner);
+            supersede(self.filter(any -> successor.isPresent()), successor.map(CatalogUpdate::adoptedBy));
+        } catch (IOException unknown) {
+            log.debug("the target does not tell whether another cluster has adopted the backup", unknown);
+        }
+    }
+
+    private void supersede(Optional<UUID> cluster, Optional<String> why) {
+        if (!cluster.equals(superseded)) {
+            why.ifPresent(log::error);
+            superseded = cluster;
+            own.refuseCalls(why);
         }
     }
 

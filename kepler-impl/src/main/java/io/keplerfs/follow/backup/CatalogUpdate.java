@@ -198,13 +198,18 @@ record CatalogUpdate(BackupPlan plan, BackupEnvironment environment, OwnCluster 
                         + " If that is this cluster's backup, 'kepler mirror adopt' lists what only the target has, or else takes it over");
     }
 
+    static String adoptedBy(UUID successor) {
+        return "the cluster " + successor
+                + " has restored and adopted the backup of this one. So the files here are outdated,"
+                + " and this cluster neither serves them nor merges. Start its nodes with empty directories."
+                + " docs/operating/backup.md#old-disks-that-return says how to fetch files that the backup did not have";
+    }
+
     private BackupState refused(Seen seen, Optional<BackupState> before) {
         Catalog catalog = seen.catalog();
-        String owner = catalog.owner().map(UUID::toString).orElse("");
+        UUID owner = catalog.owner().orElse(self);
         String why = catalog.clusters().contains(self)
-                ? "the cluster " + owner + " has adopted the backup at " + target.name()
-                        + ", so this cluster may lack its newer files, and writes nothing there. Stop this cluster."
-                        + " To give up the other one instead, stop that, and run 'kepler mirror adopt' here for each bucket"
+                ? adoptedBy(owner)
                 : "target '" + target.name() + "' holds the backup of the cluster " + owner
                         + ", so this cluster writes nothing there. Name an empty bucket or prefix at the target."
                         + " To take that backup over, run 'kepler mirror adopt' for each bucket";

@@ -22,8 +22,11 @@ public interface OwnCluster {
     /** Whether the cluster ends when this node stops. */
     boolean isLastOwner();
 
-    /** Whether the node serves calls, so that no restore is due. */
+    /** Whether the node knows that no restore is due. */
     boolean isOpen();
+
+    /** Keeps the calls of a node that {@link #isOpen} out for this reason, or lets them in again. */
+    void refuseCalls(Optional<String> reason);
 
     /** Empty without discovery. */
     Optional<Memory> memory();

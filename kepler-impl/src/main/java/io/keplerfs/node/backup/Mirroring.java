@@ -70,7 +70,12 @@ public final class Mirroring {
      * @param withCauses false for the gateway, where any access key may ask
      */
     public CompletableFuture<NodeHealth> addTo(NodeHealth own, boolean withCauses) {
-        if (!own.live()
+        // Without a majority, health would only advise to bring the other outdated disks back.
+        Optional<String> outdated = backup.flatMap(NodeBackup::reasonToRefuseCalls)
+                .filter(why -> !own.reason().contains(why));
+        if (outdated.isPresent()) {
+            return CompletableFuture.completedFuture(MirrorHealth.addTo(own, List.of(outdated.get())));
+        } else if (!own.live()
                 || targets.byName().isEmpty()
                 || backup.filter(NodeBackup::keepsCallsOut).isPresent()) {
             return CompletableFuture.completedFuture(own);

@@ -60,6 +60,12 @@ public final class NodeBackup {
     private volatile Predecessors predecessors = Predecessors.UNKNOWN;
     private volatile boolean hasOrderToAdopt;
 
+    /** Whether no restore is due. */
+    private volatile boolean isSetUp;
+
+    @GuardedBy("this")
+    private Optional<String> refusal = Optional.empty();
+
     @GuardedBy("this")
     private Stay stay;
 
@@ -80,12 +86,21 @@ public final class NodeBackup {
                         .filter(value -> Boolean.parseBoolean(new String(value, UTF_8)))
                         .isPresent())
                 .join();
+        this.isSetUp = hasServed;
         this.stay = new Stay(hasServed, new CompletableFuture<>());
         this.gate = new CallGate(loop, hasServed ? Optional.empty() : Optional.of(UNDECIDED));
         this.facts = new ClusterFacts(turn.self(), turn.members(), turn.views()) {
             @Override
             public boolean isOpen() {
-                return !keepsCallsOut();
+                return isSetUp;
+            }
+
+            @Override
+            public void refuseCalls(Optional<String> reason) {
+                synchronized (NodeBackup.this) {
+                    refusal = reason;
+                    setGate();
+                }
             }
 
             @Override
@@ -112,7 +127,7 @@ public final class NodeBackup {
 
     /** See {@link io.keplerfs.admin.NodeAdmin#adoptBackup}. */
     public void orderAdoption() throws PreconditionFailedException {
-        if (plan.backup().isEmpty() || !keepsCallsOut()) {
+        if (plan.backup().isEmpty() || isSetUp) {
             throw new PreconditionFailedException(
                     "this node waits for no backup. A cluster that has files adopts one with 'kepler mirror adopt'");
         }
@@ -133,6 +148,11 @@ public final class NodeBackup {
     /** Whether calls must wait, because a restore runs or may be due. */
     public boolean keepsCallsOut() {
         return gate.obstacle().isPresent();
+    }
+
+    /** Says that a later cluster has adopted the backup of this one. */
+    synchronized Optional<String> reasonToRefuseCalls() {
+        return refusal;
     }
 
     /** Empty if the node only restores. */
@@ -177,7 +197,8 @@ public final class NodeBackup {
                             public void open(Optional<RestoreRecord> ended) {
                                 during(own, () -> {
                                     restore = ended;
-                                    gate.open();
+                                    isSetUp = true;
+                                    setGate();
                                     keeper.wake();
                                     if (!own.hasServed) {
                                         rememberServing(true);
@@ -220,6 +241,7 @@ public final class NodeBackup {
         synchronized (this) {
             ended = stay;
             stay = new Stay(false, new CompletableFuture<>());
+            isSetUp = false;
             gate.close(UNDECIDED);
             restore = Optional.empty();
             hasOrderToAdopt = false;
@@ -227,6 +249,12 @@ public final class NodeBackup {
         }
         ended.left.complete(true);
         keeper.wake();
+    }
+
+    private synchronized void setGate() {
+        if (isSetUp) {
+            refusal.ifPresentOrElse(gate::close, gate::open);
+        }
     }
 
     private synchronized Stay currentStay() {

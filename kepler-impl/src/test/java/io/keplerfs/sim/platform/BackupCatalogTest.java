@@ -81,7 +81,7 @@ class BackupCatalogTest {
     }
 
     @ParameterizedTest
-    @EnumSource(names = {"CHANGED_BUCKETS", "STAGING_WITH_THE_SECRET", "RESTORED_DATABASE"})
+    @EnumSource(names = {"CHANGED_BUCKETS", "STAGING_WHILE_DOWN", "RESTORED_DATABASE"})
     void temporaryDisksNeedNoCommand(Scene scene) {
         PlatformRun.check(temporary(Step.of(scene, 1)));
     }

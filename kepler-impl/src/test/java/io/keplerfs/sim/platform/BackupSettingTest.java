@@ -592,8 +592,9 @@ class BackupSettingTest {
         });
     }
 
-    @Test
-    void oldDisksThatReturnAfterARestoreLoseNothing() {
+    @ParameterizedTest
+    @ValueSource(ints = {1, 3})
+    void oldDisksThatReturnAfterARestoreNeitherServeNorMerge(int returning) {
         PlatformRun.check(lasting(), run -> {
             BackupScenes scenes = new BackupScenes(run);
             List<Instance> old = run.platform.wanted();
@@ -612,13 +613,23 @@ class BackupSettingTest {
             done(run, any(run), bucket -> bucket.putAsync("only-new", new byte[1]));
 
             run.judge.expectSecondCluster();
-            old.forEach(disk -> run.platform.start(disk, true));
-            run.judge.awaitRest();
-            run.world.pass(Duration.ofMinutes(2));
+            List<Instance> outdated = old.stream()
+                    .limit(returning)
+                    .map(disk -> run.platform.start(disk, true))
+                    .toList();
+            run.world.pass(Duration.ofSeconds(100));
 
-            assertThat(exists(run, any(run), "only-old")).isTrue();
+            for (Instance instance : outdated) {
+                assertThat(instance.askForHealth().reason())
+                        .contains("has restored and adopted the backup of this one");
+                assertThat(run.world.failureOf(call(instance, bucket -> bucket.getAsync("changed"))))
+                        .containsInstanceOf(UnavailableException.class);
+            }
+            assertThat(any(run).askForHealth().reason()).doesNotContain("merge", "remembers");
+            assertThat(exists(run, any(run), "only-old")).isFalse();
             assertThat(exists(run, any(run), "only-new")).isTrue();
-            assertThat(contentOf(run, "changed")).asString(UTF_8).isEqualTo("second");
+            assertThat(contentOf(run, "changed")).asString(UTF_8).isEqualTo("first");
+            outdated.forEach(run.platform::loseMachine);
         });
     }
 }

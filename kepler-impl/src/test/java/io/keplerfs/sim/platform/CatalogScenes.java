@@ -19,6 +19,7 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.TreeMap;
 
 /** Plays the scenes in which the catalog, the lineage and the lease of a backup matter. It lets time pass, and gives no order. */
 final class CatalogScenes {
@@ -108,7 +109,8 @@ final class CatalogScenes {
         List<String> lines = new ArrayList<>();
         for (ClusterConfig.BucketConfig bucket : bucketsOf(cluster)) {
             String name = bucket.info().name();
-            lines.add(name + " " + bucket.info().settings() + " " + bucket.quota() + " " + bucket.followers());
+            lines.add(name + " " + new TreeMap<>(bucket.info().settings().notes()) + " " + bucket.quota() + " "
+                    + bucket.followers());
             if (!name.equals(World.BUCKET)) {
                 filesIn(cluster, name).forEach(file -> lines.add(name + "/" + file.key() + " " + file.sizeBytes()));
             }
@@ -133,27 +135,37 @@ final class CatalogScenes {
         return buckets;
     }
 
-    /** Staging has all settings of production, also the secret, and a database of its own. Production is stopped meanwhile. */
-    void stagingWithTheSecret() {
+    /**
+     * Staging names the backup of production while that is stopped, so no lease protects it. One instance has the secret of production and
+     * a database of its own. The other has a secret of its own and a copy of the database.
+     */
+    void stagingWhileDown() {
         int instances = platform.wanted().size();
         backups.stopAll(platform.wanted());
         judge.law = Law.OWN_BACKUP;
-        InstanceBackup.Settings usual = platform.backupOfStaging;
-        platform.backupOfStaging = platform.backup;
         int requests = run.offsite().requests.size();
-        try (SeedDatabase database = new SeedDatabase(world)) {
-            Instance staging = platform.startStranger(database);
+        try (SeedDatabase own = new SeedDatabase(world);
+                SeedDatabase copy = platform.database.copy()) {
+            copy.age(Duration.ofHours(5));
+            InstanceBackup.Settings usual = platform.backupOfStaging;
+            platform.backupOfStaging = platform.backup;
+            Instance withSecret = platform.startStranger(own);
+            platform.backupOfStaging = usual;
+            Instance withDatabase = platform.startStranger(copy);
             world.pass(Duration.ofSeconds(30));
-            String reason = staging.askForHealth().reason();
-            if (!reason.contains("kepler.restore-from")
-                    || run.offsite().requests.stream()
-                            .skip(requests)
-                            .anyMatch(request -> request.isWrite() || request.fetchesFile())) {
-                judge.broken("with the secret of production, staging says: " + reason);
+            for (Instance staging : List.of(withSecret, withDatabase)) {
+                String reason = staging.askForHealth().reason();
+                if (!reason.contains("kepler.restore-from")) {
+                    judge.broken("while production is down, staging says: " + reason);
+                }
+                platform.kill(staging);
             }
-            platform.kill(staging);
         }
-        platform.backupOfStaging = usual;
+        if (run.offsite().requests.stream()
+                .skip(requests)
+                .anyMatch(request -> request.isWrite() || request.fetchesFile())) {
+            judge.broken("staging has used the backup of production");
+        }
         judge.law = Law.RESTORE;
         backups.replaceCluster(instances);
     }

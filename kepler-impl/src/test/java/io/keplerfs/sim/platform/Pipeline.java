@@ -69,7 +69,7 @@ final class Pipeline {
             case KILL_ALL -> new BackupScenes(run).killAll(old);
             case KILLED_RESTORE -> new BackupScenes(run).killRestorer(old);
             case STAGING_CLONE -> new BackupScenes(run).cloneBeside();
-            case STAGING_WITH_THE_SECRET -> new CatalogScenes(run).stagingWithTheSecret();
+            case STAGING_WHILE_DOWN -> new CatalogScenes(run).stagingWhileDown();
             case CHANGED_BUCKETS -> new CatalogScenes(run).changeAndRecreate();
             case RESTORED_DATABASE -> new CatalogScenes(run).deployOntoRestoredDatabase();
         }

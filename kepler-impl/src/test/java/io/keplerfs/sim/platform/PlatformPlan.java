@@ -177,7 +177,7 @@ final class PlatformPlan {
             case SCALE_OUT, FULL_STOP -> true;
             case FORGOTTEN_VOLUME -> !restoresByItself();
             case TARGET_DOWN, KILL_ALL, STAGING_CLONE -> hasBackup;
-            case KILLED_RESTORE, STAGING_WITH_THE_SECRET, CHANGED_BUCKETS -> restoresByItself();
+            case KILLED_RESTORE, STAGING_WHILE_DOWN, CHANGED_BUCKETS -> restoresByItself();
             case RESTORED_DATABASE -> hasBackup && replacesDisks;
             case STOP_FIRST -> keepsDisks || replacesDisks;
             case CRASH_LOOP -> autopilot || isSpring;

@@ -28,7 +28,7 @@ enum Scene {
     KILL_ALL(Law.RESTORE),
     KILLED_RESTORE(Law.RESTORE),
     STAGING_CLONE(Law.OWN_BACKUP),
-    STAGING_WITH_THE_SECRET(Law.OWN_BACKUP),
+    STAGING_WHILE_DOWN(Law.OWN_BACKUP),
     /** The code creates and deletes buckets, quotas and access keys before a {@link #RECREATE}. */
     CHANGED_BUCKETS(Law.WHOLE_CLUSTER),
     /** A rolling deploy switches to a database whose rows name only instances that are gone. */
