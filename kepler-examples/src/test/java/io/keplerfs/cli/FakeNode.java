@@ -114,6 +114,11 @@ public final class FakeNode implements KeplerNode, NodeAdmin {
     public void removeCallListener(CallListener listener) {}
 
     @Override
+    public void adoptBackup() {
+        throw new UnsupportedOperationException("no command adopts the backup of a setting");
+    }
+
+    @Override
     public void admitNewNodes() {
         throw new UnsupportedOperationException("a fake node has no view");
     }
