@@ -77,6 +77,15 @@ public final class SiteCopy implements InnerCopy {
 
     /** Empty also if the claim cannot be read. */
     static Optional<MirrorClaim> claimAt(Site site) throws IOException {
+        try {
+            Optional<Site.Opened> claim = site.openSmall(SiteKeys.CLAIM);
+            return claim.isEmpty() ? Optional.empty() : MirrorClaim.read(claim.get().content());
+        } catch (PreconditionFailedException replaced) {
+            return steadyClaimAt(site);
+        }
+    }
+
+    private static Optional<MirrorClaim> steadyClaimAt(Site site) throws IOException {
         Optional<Site.Entry> entry = site.stat(SiteKeys.CLAIM, Optional.empty());
         return entry.isEmpty()
                 ? Optional.empty()

@@ -1,5 +1,12 @@
 package io.keplerfs.follow.s3;
 
+import io.keplerfs.PutOptions;
+import org.junit.jupiter.api.io.TempDir;
+import java.nio.file.Path;
+import java.util.function.Supplier;
+import io.keplerfs.admin.MirrorOptions;
+import io.keplerfs.Notes;
+import io.keplerfs.Hold;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
@@ -59,15 +66,24 @@ class ExactBackupTest {
         server.close();
     }
 
-    private void startEmpty() throws IOException {
-        node = KeplerNode.start(KeplerOptions.inMemory("one", InMemoryNetwork.create())
-                .targets(List.of(
+    private KeplerOptions.Builder withTarget(KeplerOptions.Builder options) {
+        return options.targets(List.of(
                         Target.s3("offsite", server.url(), "id", "secret").withBucket("copy")))
                 .encryptionKeys(() -> Map.of("default", List.of(new SecretKeySpec(new byte[32], "AES"))))
                 .clusterSecret("correct horse battery staple")
-                .buckets(List.of("docs"))
-                .backup("offsite")
-                .build());
+                .buckets(List.of("docs"));
+    }
+
+    private KeplerOptions.Builder emptyNode() {
+        return withTarget(KeplerOptions.inMemory("one", InMemoryNetwork.create())).backup("offsite");
+    }
+
+    private void startEmpty() throws IOException {
+        startReady(emptyNode());
+    }
+
+    private void startReady(KeplerOptions.Builder options) throws IOException {
+        node = KeplerNode.start(options.build());
         await().atMost(PATIENCE)
                 .untilAsserted(() -> assertThat(node.awaitReady(Duration.ofSeconds(1)))
                         .as(node.health().reason())
@@ -157,6 +173,57 @@ class ExactBackupTest {
         await().atMost(PATIENCE)
                 .until(() -> server.currentNames().stream()
                         .noneMatch(name -> name.matches("contract|\\.kepler/(lists|versions)/.*")));
+    }
+
+    @Test
+    void anOlderVersionThatTheTargetRefusesKeepsTheNodeUnreadyUntilItIsGivenUp() throws IOException {
+        node.cluster().changeBucket("docs", now -> now.withVersioning(Versioning.ON));
+        FileInfo first = docs.put("contract", "first".getBytes(UTF_8));
+        FileInfo lost = docs.put("contract", "second".getBytes(UTF_8));
+        FileInfo third = docs.put("contract", "third".getBytes(UTF_8));
+        awaitDelivery();
+        node.close();
+        server.denies = request -> request.name().endsWith(lost.etag()) && request.method().equals("GET");
+
+        node = KeplerNode.start(emptyNode().build());
+        String reason = await().atMost(PATIENCE)
+                .until(() -> node.health().reason(), text -> text.contains("1 file is not restored (contract)"));
+        node.close();
+        startReady(emptyNode().restoreWithout(List.of(reason.replaceFirst("(?s).* to ([0-9a-f]{16}).*", "$1"))));
+
+        assertThat(docs.versions().list("contract"))
+                .extracting(version -> version.file().version())
+                .containsExactly(third.version(), first.version());
+    }
+
+    /** Such a mirror writes what that of 0.1.0-M8 has written. */
+    @Test
+    void aMirrorThatBecomesTheBackupSendsWhatItHasLeftOutAndNoOrdinaryFileAgain(@TempDir Path directory)
+            throws IOException {
+        stop();
+        server = new ProviderMock(Cloud.GOOGLE);
+        Supplier<KeplerOptions.Builder> onDisk = () -> withTarget(KeplerOptions.local("one", directory)).gossipPort(0).transferPort(0);
+        startReady(onDisk.get());
+        node.cluster().changeBucket("docs", now -> now.withVersioning(Versioning.ON).withHolds());
+        node.cluster().admin().mirrors().add("docs", "offsite", MirrorOptions.defaults());
+        FileInfo ordinary = docs.put("ordinary", new byte[1]);
+        docs.put("kept/0", new byte[1], PutOptions.defaults().withFencingToken(7));
+        docs.put("kept/1", new byte[1], PutOptions.defaults().withNotes(Notes.NONE.withHold(Hold.NONE.withLegal(true))));
+        docs.put("kept/2", new byte[1]);
+        docs.delete("kept/2");
+        awaitDelivery();
+        node.close();
+        server.requests.clear();
+
+        startReady(onDisk.get().backup("offsite"));
+        awaitDelivery();
+        StoreImage before = StoreImage.of(node.cluster());
+        assertThat(server.requests)
+                .noneMatch(request -> request.name().equals("ordinary") && request.method().equals("PUT"));
+        replaceNode();
+
+        assertThat(before.differencesTo(StoreImage.of(node.cluster()))).isEmpty();
+        assertThat(docs.find("ordinary").map(FileInfo::modifiedAt)).contains(ordinary.modifiedAt());
     }
 
     @Test
