@@ -79,7 +79,9 @@ public final class SiteCopy implements InnerCopy {
     static Optional<MirrorClaim> claimAt(Site site) throws IOException {
         try {
             Optional<Site.Opened> claim = site.openSmall(SiteKeys.CLAIM);
-            return claim.isEmpty() ? Optional.empty() : MirrorClaim.read(claim.get().content());
+            return claim.isEmpty()
+                    ? Optional.empty()
+                    : MirrorClaim.read(claim.get().content());
         } catch (PreconditionFailedException replaced) {
             return steadyClaimAt(site);
         }

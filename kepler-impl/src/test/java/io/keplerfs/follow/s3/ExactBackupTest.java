@@ -1,12 +1,5 @@
 package io.keplerfs.follow.s3;
 
-import io.keplerfs.PutOptions;
-import org.junit.jupiter.api.io.TempDir;
-import java.nio.file.Path;
-import java.util.function.Supplier;
-import io.keplerfs.admin.MirrorOptions;
-import io.keplerfs.Notes;
-import io.keplerfs.Hold;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
@@ -15,9 +8,13 @@ import io.keplerfs.Bucket;
 import io.keplerfs.BucketSettings.Versioning;
 import io.keplerfs.DeleteOptions;
 import io.keplerfs.FileInfo;
+import io.keplerfs.Hold;
 import io.keplerfs.InMemoryNetwork;
 import io.keplerfs.KeplerNode;
 import io.keplerfs.KeplerOptions;
+import io.keplerfs.Notes;
+import io.keplerfs.PutOptions;
+import io.keplerfs.admin.MirrorOptions;
 import io.keplerfs.follow.feed.FollowerState;
 import io.keplerfs.follow.feed.SystemBucket;
 import io.keplerfs.follow.s3.ProviderMock.Arrived;
@@ -30,10 +27,12 @@ import io.keplerfs.sim.platform.StoreChanges;
 import io.keplerfs.sim.platform.StoreImage;
 import io.keplerfs.values.Target;
 import java.io.IOException;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.SplittableRandom;
+import java.util.function.Supplier;
 import java.util.stream.LongStream;
 import javax.crypto.spec.SecretKeySpec;
 import org.junit.jupiter.api.AfterEach;
@@ -41,6 +40,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
+import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
@@ -75,7 +75,8 @@ class ExactBackupTest {
     }
 
     private KeplerOptions.Builder emptyNode() {
-        return withTarget(KeplerOptions.inMemory("one", InMemoryNetwork.create())).backup("offsite");
+        return withTarget(KeplerOptions.inMemory("one", InMemoryNetwork.create()))
+                .backup("offsite");
     }
 
     private void startEmpty() throws IOException {
@@ -183,7 +184,8 @@ class ExactBackupTest {
         FileInfo third = docs.put("contract", "third".getBytes(UTF_8));
         awaitDelivery();
         node.close();
-        server.denies = request -> request.name().endsWith(lost.etag()) && request.method().equals("GET");
+        server.denies = request ->
+                request.name().endsWith(lost.etag()) && request.method().equals("GET");
 
         node = KeplerNode.start(emptyNode().build());
         String reason = await().atMost(PATIENCE)
@@ -202,13 +204,16 @@ class ExactBackupTest {
             throws IOException {
         stop();
         server = new ProviderMock(Cloud.GOOGLE);
-        Supplier<KeplerOptions.Builder> onDisk = () -> withTarget(KeplerOptions.local("one", directory)).gossipPort(0).transferPort(0);
+        Supplier<KeplerOptions.Builder> onDisk = () ->
+                withTarget(KeplerOptions.local("one", directory)).gossipPort(0).transferPort(0);
         startReady(onDisk.get());
-        node.cluster().changeBucket("docs", now -> now.withVersioning(Versioning.ON).withHolds());
+        node.cluster()
+                .changeBucket("docs", now -> now.withVersioning(Versioning.ON).withHolds());
         node.cluster().admin().mirrors().add("docs", "offsite", MirrorOptions.defaults());
         FileInfo ordinary = docs.put("ordinary", new byte[1]);
         docs.put("kept/0", new byte[1], PutOptions.defaults().withFencingToken(7));
-        docs.put("kept/1", new byte[1], PutOptions.defaults().withNotes(Notes.NONE.withHold(Hold.NONE.withLegal(true))));
+        docs.put(
+                "kept/1", new byte[1], PutOptions.defaults().withNotes(Notes.NONE.withHold(Hold.NONE.withLegal(true))));
         docs.put("kept/2", new byte[1]);
         docs.delete("kept/2");
         awaitDelivery();
@@ -219,7 +224,8 @@ class ExactBackupTest {
         awaitDelivery();
         StoreImage before = StoreImage.of(node.cluster());
         assertThat(server.requests)
-                .noneMatch(request -> request.name().equals("ordinary") && request.method().equals("PUT"));
+                .noneMatch(request ->
+                        request.name().equals("ordinary") && request.method().equals("PUT"));
         replaceNode();
 
         assertThat(before.differencesTo(StoreImage.of(node.cluster()))).isEmpty();
