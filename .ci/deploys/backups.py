@@ -103,35 +103,28 @@ def recreate(cluster):
     """All instances stop together, and new ones start when the last has ended."""
     cluster.await_mirror()
     ticks = Ticks(cluster)
-    old = cluster.running
-    cluster.stop(*old)
+    cluster.stop(*cluster.running)
     ticks.end()
-    cluster.check(any("its backup has every write" in log_of(instance) for instance in old), "no instance has waited for the backup")
     cluster.await_restore(start_three(cluster))
     lost = ticks.lost(cluster.running[0])
     cluster.check(not lost, f"{len(lost)} of the last {len(ticks.acknowledged)} writes are lost")
-    # The key of the scenes is MinIO's own, and on a busy machine the last owner waits long enough to say so.
-    cluster.problems += [line for line in cluster.new_warnings() if not re.search("can remove versions|waits for the backup.*is following", line)]
+    # The key of the scenes is MinIO's own.
+    cluster.problems += [line for line in cluster.new_warnings() if "can remove versions" not in line]
 
 
 def kill_all(cluster):
-    """kill -9 of all instances may lose only the writes of the last seconds."""
+    """kill -9 of all instances loses no acknowledged write."""
     cluster.await_mirror()
     ticks = Ticks(cluster)
     old = cluster.running
     for instance in old:
         instance.process.kill()
-    killed = time.monotonic()
     ticks.end()
     for instance in old:
         cluster.lose(instance)
-    for name in [name for name in cluster.traffic.confirmed if name.startswith("client-")]:
-        del cluster.traffic.confirmed[name]
     cluster.await_restore(start_three(cluster))
     lost = ticks.lost(cluster.running[0])
-    seconds = killed - min(lost, default=killed)
-    cluster.notes.append(f"the kill has lost {len(lost)} of {len(ticks.acknowledged)} writes, those of the last {seconds:.1f} s")
-    cluster.check(len(lost) < len(ticks.acknowledged), "the backup has none of the writes of the last five seconds")
+    cluster.check(ticks.acknowledged and not lost, f"{len(lost)} of the last {len(ticks.acknowledged)} writes are lost")
 
 
 def killed_restore(cluster):

@@ -83,10 +83,9 @@ public record StateDate(Instant time, Writer writer) {
         }
         Instant began = beginningOf(file);
         long millis = began.toEpochMilli();
-        long bits = file.version().uuid().getLeastSignificantBits();
-        long age = low(bits >>> CHECK_BITS, SHIFT_BITS + AGE_BITS);
+        long age = ageIn(file.version());
         long shift = age >>> AGE_BITS;
-        long mark = low(bits, CHECK_BITS) ^ checkOf(file.bucket(), file.key(), millis, age);
+        long mark = markIn(file.version(), file.bucket(), file.key(), millis);
         if (shift <= MOST_SHIFT && mark <= 1) {
             return new StateDate(
                     began.minusMillis(low(age, AGE_BITS) << shift),
@@ -95,6 +94,19 @@ public record StateDate(Instant time, Writer writer) {
         return began.isBefore(rebuiltBefore)
                 ? new StateDate(began, Writer.REBUILD)
                 : new StateDate(file.modifiedAt(), Writer.USER);
+    }
+
+    /** Whether {@link #idOfRestored} has made this id. */
+    public static boolean isOfRestored(String bucket, String key, VersionId id) {
+        return id.notBeforeMillis().stream().anyMatch(millis -> markIn(id, bucket, key, millis) <= 1);
+    }
+
+    private static long ageIn(VersionId id) {
+        return low(id.uuid().getLeastSignificantBits() >>> CHECK_BITS, SHIFT_BITS + AGE_BITS);
+    }
+
+    private static long markIn(VersionId id, String bucket, String key, long millis) {
+        return low(id.uuid().getLeastSignificantBits(), CHECK_BITS) ^ checkOf(bucket, key, millis, ageIn(id));
     }
 
     /**

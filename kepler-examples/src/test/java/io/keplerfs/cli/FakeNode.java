@@ -124,6 +124,11 @@ public final class FakeNode implements KeplerNode, NodeAdmin {
     }
 
     @Override
+    public void adoptBackup() {
+        throw new UnsupportedOperationException();
+    }
+
+    @Override
     public Optional<String> rolloutObstacle() {
         return Optional.empty();
     }

@@ -115,8 +115,9 @@ record EmbeddedPartUpload(PartUploadName name, FileServices services, AsyncCalls
     }
 
     private CompletableFuture<PartInfo> put(AsyncCalls calls, int number, PutContent content, PutOptions options) {
-        Demand demand =
-                Demand.of(Demand.Kind.STREAM, options).named("", name.bucket(), name.key() + ", upload " + name.id());
+        Demand demand = Demand.of(Demand.Kind.STREAM, options)
+                .named("", name.bucket(), name.key() + ", upload " + name.id())
+                .saving(Demand.Saves.NOTHING);
         return calls.put(demand, content, call -> {
             check(options);
             UploadSource source =
@@ -138,7 +139,7 @@ record EmbeddedPartUpload(PartUploadName name, FileServices services, AsyncCalls
     @Override
     public CompletableFuture<FileInfo> completeAsync(PutOptions options) {
         return async.write(
-                Demand.of(Demand.Kind.JOIN, options),
+                demandOfCompletion(options),
                 options.version(),
                 (version, call) -> complete(Optional.empty(), options, version, call));
     }
@@ -147,9 +148,15 @@ record EmbeddedPartUpload(PartUploadName name, FileServices services, AsyncCalls
     public CompletableFuture<FileInfo> completeAsync(List<PartChoice> parts, PutOptions options) {
         List<PartChoice> fixed = List.copyOf(parts);
         return async.write(
-                Demand.of(Demand.Kind.JOIN, options),
+                demandOfCompletion(options),
                 options.version(),
                 (version, call) -> complete(Optional.of(PartCompletion.tagsOf(fixed)), options, version, call));
+    }
+
+    private Demand demandOfCompletion(PutOptions options) {
+        return Demand.of(Demand.Kind.JOIN, options)
+                .named("", name.bucket(), name.key())
+                .ofFileWith(options);
     }
 
     private CompletableFuture<FileInfo> complete(

@@ -46,7 +46,7 @@ record EmbeddedQuotas(FileServices services, AsyncCalls calls) implements Quotas
     @Override
     public CompletableFuture<BucketUsage> setAsync(String bucket, Quota quota) {
         Objects.requireNonNull(quota, "quota");
-        return calls.write((write, patience) -> {
+        return calls.write(Demand.CATALOG_CHANGE, (write, patience) -> {
             NameRules.checkBucket(bucket);
             return services.bucketChanges
                     .setQuota(bucket, quota, write, patience)

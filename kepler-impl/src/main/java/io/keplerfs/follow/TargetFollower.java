@@ -6,6 +6,7 @@ import io.keplerfs.PreconditionFailedException;
 import io.keplerfs.Waiting;
 import io.keplerfs.base.async.Termination;
 import io.keplerfs.base.notes.FollowRule;
+import io.keplerfs.follow.feed.AwaitedWrites;
 import io.keplerfs.follow.feed.BucketFollower;
 import io.keplerfs.follow.feed.Delivery;
 import io.keplerfs.follow.feed.SystemBucket;
@@ -44,19 +45,25 @@ final class TargetFollower implements Runnable {
 
     private static final Duration END_TIMEOUT = Duration.ofMillis(500);
     private static final int BUCKETS_AT_ONCE = 8;
-    private static final int KEYS_AT_ONCE = 8;
+    /** The receiver of a webhook is an application, which may have few threads. */
+    private static final int EVENTS_AT_ONCE = 8;
+
+    /** For the feed, and as many again for writers who wait. The {@code ByteBudget} admits fewer large files. */
+    private static final int FILES_AT_ONCE = 64;
 
     private static final Logger log = LoggerFactory.getLogger(TargetFollower.class);
 
     private final FollowEnvironment environment;
     private final Target target;
     private final Delivery.Factory deliveries;
+    private final AwaitedWrites awaited;
     private boolean wasRefused;
 
-    TargetFollower(FollowEnvironment environment, Target target, Delivery.Factory deliveries) {
+    TargetFollower(FollowEnvironment environment, Target target, Delivery.Factory deliveries, AwaitedWrites awaited) {
         this.environment = environment;
         this.target = target;
         this.deliveries = deliveries;
+        this.awaited = awaited;
     }
 
     @Override
@@ -74,7 +81,8 @@ final class TargetFollower implements Runnable {
     private Duration awaitAndHoldLease() throws InterruptedException {
         try {
             Bucket system = SystemBucket.create(environment.cluster());
-            LeaseOptions options = LeaseOptions.of(environment.node(), TTL).withPatience(PATIENCE);
+            LeaseOptions options = LeaseOptions.of(AwaitedWrites.holderName(environment.node()), TTL)
+                    .withPatience(PATIENCE);
             try (Lease lease = Lease.acquire(system, SystemBucket.lease(target.name()), options);
                     Term term = new Term(lease)) {
                 log.info("this node sends to target {}", target);
@@ -101,7 +109,9 @@ final class TargetFollower implements Runnable {
         private final Lease lease;
         private final ScheduledThreadPoolExecutor renewals = pool(1);
         private final ScheduledThreadPoolExecutor steps = pool(BUCKETS_AT_ONCE);
-        private final ScheduledThreadPoolExecutor keys = pool(KEYS_AT_ONCE);
+        private final ScheduledThreadPoolExecutor keys =
+                pool(target.kind() == Target.Kind.WEBHOOK ? EVENTS_AT_ONCE : FILES_AT_ONCE);
+        private final ScheduledThreadPoolExecutor awaitedKeys = pool(FILES_AT_ONCE);
         private final Map<String, BucketFollower> followers = new ConcurrentHashMap<>();
         private final BucketFollower.Setup setup;
         private volatile boolean isLost;
@@ -116,7 +126,8 @@ final class TargetFollower implements Runnable {
                     link,
                     deliveries,
                     this::runAll,
-                    lease.token());
+                    lease.token(),
+                    awaited);
         }
 
         private ScheduledThreadPoolExecutor pool(int threads) {
@@ -137,6 +148,7 @@ final class TargetFollower implements Runnable {
 
         void run() throws InterruptedException {
             var unused = lease.keepRenewing(renewals, lost -> isLost = true);
+            awaited.beginTerm(awaitedKeys, () -> !isLost && lease.isHeld());
             while (!isLost && lease.isHeld()) {
                 try {
                     for (String bucket :
@@ -188,7 +200,14 @@ final class TargetFollower implements Runnable {
 
         @Override
         public void close() {
-            List<ExecutorService> pools = List.of(steps, keys, renewals);
+            // A request that is broken off may still take effect, after those of the next holder.
+            awaited.endTerm();
+            awaitedKeys.shutdown();
+            if (!Termination.await(awaitedKeys, END_TIMEOUT)) {
+                log.debug("a writer has to ask the next holder of the lease of target {}", target);
+            }
+
+            List<ExecutorService> pools = List.of(steps, keys, awaitedKeys, renewals);
             pools.forEach(ExecutorService::shutdownNow);
             // An interrupted upload still needs the link, to abort its parts.
             if (!Termination.await(keys, Duration.ofSeconds(1))) {

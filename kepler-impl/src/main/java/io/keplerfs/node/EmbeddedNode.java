@@ -305,7 +305,6 @@ final class EmbeddedNode implements KeplerNode, NodeAdmin, HostedNode {
         if (closing.compareAndSet(false, true)) {
             closer = Thread.currentThread();
             try {
-                parts.applicationHasEnded();
                 closed.set(true);
                 awaitHandOver(handOver());
             } finally {

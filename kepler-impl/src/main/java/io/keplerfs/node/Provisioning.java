@@ -70,12 +70,18 @@ public final class Provisioning implements AutoCloseable {
     private volatile boolean closed;
     private volatile String lastFailure = "";
     private volatile Supplier<Optional<String>> restore = Optional::empty;
+    private volatile Supplier<Optional<String>> backup = Optional::empty;
     private volatile Supplier<Optional<String>> further = Optional::empty;
     private volatile Supplier<Optional<String>> knownLoss = Optional::empty;
 
     /** Creates nothing while there is a reason, because an empty bucket would hide that its files are still to be restored. */
     void waitWhile(Supplier<Optional<String>> reason) {
         restore = reason;
+    }
+
+    /** Lets {@link #obstacle} name what the backup lacks, once everything is created. */
+    void alsoAwait(Supplier<Optional<String>> reason) {
+        backup = reason;
     }
 
     /** Lets {@link #obstacle} also name what else the application lacks, once everything is created. */
@@ -164,7 +170,7 @@ public final class Provisioning implements AutoCloseable {
         List<String> names = missing.stream().map(Step::name).toList();
         return restore.get()
                 .or(() -> names.isEmpty()
-                        ? further.get()
+                        ? backup.get().or(further)
                         : Optional.of("waiting until these are created: " + String.join(", ", names) + lastFailure));
     }
 

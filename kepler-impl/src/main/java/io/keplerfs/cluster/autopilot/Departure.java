@@ -59,7 +59,7 @@ public final class Departure {
     private final BiFunction<Ownership, List<NodeId>, CompletableFuture<Void>> requireRoom;
     private final AntiEntropy antiEntropy;
     private final UniqueData unique;
-    private final Optional<? extends StopDuty> duty;
+    private final boolean hasBackup;
     private final AtomicBoolean hasBegun = new AtomicBoolean();
     private final CompletableFuture<Void> ended = new CompletableFuture<>();
 
@@ -73,15 +73,18 @@ public final class Departure {
     /** The view whose other owners have no room for the data of this node. */
     private long fullEpoch;
 
-    /** @param requireRoom fails unless the other owners have room for the data of the given ones */
+    /**
+     * @param requireRoom fails unless the other owners have room for the data of the given ones
+     * @param hasBackup whether a backup has every acknowledged write
+     */
     public Departure(
             ViewAdmin admin,
             DrainOfStop drainOfStop,
             BiFunction<Ownership, List<NodeId>, CompletableFuture<Void>> requireRoom,
             AntiEntropy antiEntropy,
             UniqueData unique,
-            Optional<? extends StopDuty> duty) {
-        this.duty = duty;
+            boolean hasBackup) {
+        this.hasBackup = hasBackup;
         this.loop = admin.loop();
         this.self = admin.rpc().self();
         this.views = admin.views();
@@ -100,7 +103,7 @@ public final class Departure {
      */
     public CompletableFuture<Void> begin(Optional<Duration> drainTimeout) {
         views.candidacy().close();
-        if (!views.candidacy().autopilot().handsOver() && duty.isEmpty()) {
+        if (!views.candidacy().autopilot().handsOver()) {
             return completedFuture(null);
         }
         if (hasBegun.compareAndSet(false, true)) {
@@ -120,7 +123,7 @@ public final class Departure {
                 end();
                 return;
             }
-            StopState state = unlessBackupIsDue(state(hasWrites));
+            StopState state = state(hasWrites);
             act(state, hasWrites);
             if (state.isFinal) {
                 end();
@@ -129,7 +132,6 @@ public final class Departure {
                         "this node stops after {} s without a complete hand-over{}. Keep its disk if you can",
                         timeout.orElse(DEFAULT_TIMEOUT).toSeconds(),
                         state == StopState.AWAITING_SUCCESSOR ? ", because no new node has come" : "");
-                duty.ifPresent(StopDuty::abandon);
                 end();
             } else {
                 loop.schedule(LOOK_EVERY, this::look);
@@ -150,14 +152,6 @@ public final class Departure {
         return unique.hasUndeliveredWrites(receivers);
     }
 
-    /** A new node may still arrive and take the data, so this wait is one of the states. */
-    private StopState unlessBackupIsDue(StopState state) {
-        boolean keepsData = state == StopState.KEEPS_PLACE
-                || state == StopState.DRAIN_CANCELLED
-                || state == StopState.AWAITING_SUCCESSOR;
-        return keepsData && duty.filter(work -> !work.isDone()).isPresent() ? StopState.AWAITING_BACKUP : state;
-    }
-
     /** Finds the state without changing anything. */
     private StopState state(boolean hasUndeliveredWrites) {
         Ownership now = views.ownership().orElse(null);
@@ -173,8 +167,6 @@ public final class Departure {
         boolean lacksRoom = view.epoch() == fullEpoch;
         if (!admin.hasLivingMajorities(now)) {
             return StopState.NO_MAJORITY;
-        } else if (!views.candidacy().autopilot().handsOver()) {
-            return StopState.KEEPS_PLACE;
         } else if (view.isDraining(self)) {
             return !hasUndeliveredWrites
                             && antiEntropy.hasGivenAllButTo(Sets.union(admin.deadAmong(view.owners()), fullOwners))
@@ -216,17 +208,13 @@ public final class Departure {
                 log.warn(
                         "this node was evicted before its hand-over had ended. Keep its disk until the cluster is redundant");
             case DRAIN_CANCELLED -> logStop("the other owners could not take its data");
-            case AWAITING_BACKUP -> duty.orElseThrow().advance(views.ownership().orElseThrow());
-            case NO_MAJORITY -> {
-                duty.ifPresent(StopDuty::abandon);
-                logStop("too few other owners run to take its data");
-            }
+            case NO_MAJORITY -> logStop("too few other owners run to take its data");
             case KEEPS_PLACE -> logKeptPlace(views.ownership().orElseThrow(), hasUndeliveredWrites);
         }
     }
 
     private void logKeptPlace(Ownership now, boolean hasUndeliveredWrites) {
-        if (duty.isPresent()) {
+        if (hasBackup) {
             logStop("it has not handed its data over, and leaves the files to the other owners or the backup");
             return;
         } else if (insists()) {

@@ -13,9 +13,6 @@ enum StopState {
     /** The node keeps its place, and first sends its fast writes and their chunks. */
     DELIVERING(false),
     DRAINING(false),
-    /** The data ends with this node, so it waits for its {@link StopDuty}. */
-    AWAITING_BACKUP(false),
-
     /** The node has nothing to hand over. */
     OUTSIDE(true),
     HANDED_OVER(true),

@@ -55,8 +55,8 @@ public enum MessageKind {
     MERGE_ORDER(103),
     /** View: return whether you are stopping, and want to be drained with me. */
     STOPPING(102),
-    /** The last owners stop. End your writes, and return whether one still runs. */
-    LAST_WRITES(125),
+    /** Send this key to the target now, if you hold its lease. A writer waits for it. 125 was a request of 0.1.0-M8. */
+    DELIVER_NOW(126),
     /** Chunks: record references, return which bytes are missing. */
     PIN(20),
     /** Chunks: store these bytes. */

@@ -8,10 +8,12 @@ import io.keplerfs.IndeterminateException;
 import io.keplerfs.KeplerException;
 import io.keplerfs.PutOptions;
 import io.keplerfs.UnavailableException;
+import io.keplerfs.restore.StateDate;
 import io.keplerfs.values.VersionId;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.Optional;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -22,6 +24,7 @@ import org.jspecify.annotations.Nullable;
  * @param retried the id of a write that may have been sent before
  * @param isOffer whether a failed condition only means that the caller makes other calls, which the metrics count in its place
  * @param isLocal whether it is a local read or a fast write, which must not wait for other nodes
+ * @param saves what a backup must have before a write is acknowledged on temporary disks
  */
 public record Demand(
         Kind kind,
@@ -31,11 +34,17 @@ public record Demand(
         Duration timeout,
         Optional<VersionId> retried,
         boolean isOffer,
-        boolean isLocal) {
+        boolean isLocal,
+        Saves saves) {
     public static final Demand OTHER = of(Kind.OTHER, PutOptions.DEFAULT_TIMEOUT);
     public static final Demand RECORD = of(Kind.RECORD, PutOptions.DEFAULT_TIMEOUT);
+    public static final Demand BUCKET_CHANGE = RECORD.saving(Saves.CATALOG);
+    public static final Demand CATALOG_CHANGE = OTHER.saving(Saves.CATALOG);
     public static final Demand LISTING = of(Kind.LISTING, PutOptions.DEFAULT_TIMEOUT);
     public static final Demand EXEMPT = of(Kind.EXEMPT, PutOptions.DEFAULT_TIMEOUT);
+
+    /** The metadata that {@link io.keplerfs.lock.Lease} gives its file. */
+    private static final Set<String> OF_A_LEASE = Set.of("lease-token", "lease-ttl-millis");
 
     /** The kinds are served in rotation, so a flood of one does not hold up the others. */
     public enum Kind {
@@ -58,6 +67,15 @@ public record Demand(
         EXEMPT
     }
 
+    /** See {@link io.keplerfs.files.context.Backup}. */
+    public enum Saves {
+        /** The file that the demand names. That holds for each demand with a bucket, unless it says otherwise. */
+        FILE,
+        /** The buckets with their settings, and the access keys. */
+        CATALOG,
+        NOTHING
+    }
+
     public static Demand of(Kind kind, Duration timeout) {
         return unnamed(kind, timeout, Optional.empty(), false);
     }
@@ -72,7 +90,7 @@ public record Demand(
     }
 
     private static Demand unnamed(Kind kind, Duration timeout, Optional<VersionId> retried, boolean isLocal) {
-        return new Demand(kind, "", "", "", timeout, retried, false, isLocal);
+        return new Demand(kind, "", "", "", timeout, retried, false, isLocal, Saves.NOTHING);
     }
 
     public static Demand put(String bucket, String key, int sizeBytes, PutOptions options) {
@@ -95,11 +113,27 @@ public record Demand(
     }
 
     public Demand named(String call, String inBucket, String ofKey) {
-        return new Demand(kind, call, inBucket, ofKey, timeout, retried, isOffer, isLocal);
+        return new Demand(kind, call, inBucket, ofKey, timeout, retried, isOffer, isLocal, Saves.FILE);
+    }
+
+    public Demand saving(Saves other) {
+        return new Demand(kind, name, bucket, key, timeout, retried, isOffer, isLocal, other);
+    }
+
+    /**
+     * Exempts two kinds of puts from the backup. The token of a lease keeps up with the time, so a restore issues none twice. The file of a
+     * restore is in a backup already, and a mirror that has stopped goes on only once that file is back.
+     */
+    public Demand ofFileWith(PutOptions options) {
+        boolean isExempt = options.metadata().keySet().containsAll(OF_A_LEASE)
+                || options.version()
+                        .filter(id -> StateDate.isOfRestored(bucket, key, id))
+                        .isPresent();
+        return isExempt ? saving(Saves.NOTHING) : this;
     }
 
     public Demand asOffer() {
-        return new Demand(kind, name, bucket, key, timeout, retried, true, isLocal);
+        return new Demand(kind, name, bucket, key, timeout, retried, true, isLocal, saves);
     }
 
     /** Is equal for calls that wait for each other further inside the node. Null if the call waits for no other. */

@@ -11,6 +11,7 @@ import io.keplerfs.files.admission.Demand;
 import io.keplerfs.files.admission.UploadWait;
 import io.keplerfs.values.VersionId;
 import java.time.Duration;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
@@ -28,6 +29,9 @@ public final class CallContext implements Patience {
 
     private volatile boolean givenUp;
 
+    /** Empty unless the call waits for a backup. */
+    private volatile Optional<SavedWrite> saved = Optional.empty();
+
     /** @param client of the client that a gateway makes the call for */
     public CallContext(ApplicationCalls calls, Loop loop, Demand demand, Patience client) {
         this.calls = calls;
@@ -39,7 +43,47 @@ public final class CallContext implements Patience {
 
     /** Returns the context of another write that this call makes first. Its commit is not the commit of this call. */
     public CallContext beside(Demand other) {
-        return new CallContext(calls, loop, other, Patience.ENDLESS);
+        CallContext context = new CallContext(calls, loop, other, Patience.ENDLESS);
+        context.saved = saved;
+        return context;
+    }
+
+    SavedWrite savedBy(Backup backup) {
+        SavedWrite write = new SavedWrite(backup, this);
+        saved = Optional.of(write);
+        return write;
+    }
+
+    /** Whether the call ends only when a backup has its changes. */
+    public boolean awaitsBackup() {
+        return saved.isPresent();
+    }
+
+    /** Tells that the call changes a file besides the one that its demand names. */
+    public void alsoChanges(String bucket, String key) {
+        saved.ifPresent(write -> write.add(bucket, key));
+    }
+
+    /** Completes when the backup has this file, or at once if the call {@linkplain #awaitsBackup awaits} none. */
+    public CompletableFuture<?> saveFirst(String bucket, String key) {
+        return saved.isPresent() ? saved.get().saveNow(bucket, key) : CompletableFuture.completedFuture(true);
+    }
+
+    /**
+     * The outcome of a write that the cluster has, and its backup may lack.
+     *
+     * @param found the id of the write if this call has only found it
+     */
+    KeplerException unsaved(UnavailableException why, VersionId found) {
+        return inDoubt(
+                why,
+                commit.isDone() && !isCancelled()
+                        ? commit.join()
+                        : demand.retried().orElse(found));
+    }
+
+    public boolean isNodeClosing() {
+        return calls.isClosing();
     }
 
     /** The timeout for the next step. */

@@ -1,32 +1,27 @@
 package io.keplerfs.files.context;
 
-import io.keplerfs.base.async.Futures;
-import io.keplerfs.base.async.Loop;
 import io.keplerfs.files.admission.Demand;
-import java.time.Duration;
 import java.util.Optional;
-import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.atomic.AtomicInteger;
-import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.NullMarked;
 
 /**
- * Refuses the calls of the application and of the gateways for the sake of a backup: all of them until a restore has ended, and writes while
- * the last owners stop. The work of the node itself passes by. Thread-safe.
+ * Holds the calls of the application and of the gateways for the sake of a backup. It refuses all of them until a restore has ended. With
+ * temporary disks, each write then ends only when the backup has it. The work of the node itself passes by. Thread-safe.
  */
 @NullMarked
 public final class CallGate {
-    private final Loop loop;
-    private final AtomicInteger runningWrites = new AtomicInteger();
-    private final AtomicLong admittedWrites = new AtomicLong();
     private volatile Optional<String> obstacle;
-    private volatile OptionalLong refusesWritesUntilNanos = OptionalLong.empty();
+    private volatile Optional<Backup> backup = Optional.empty();
 
     /** @param obstacle why the gate is closed at first. Empty if it is open */
-    public CallGate(Loop loop, Optional<String> obstacle) {
-        this.loop = loop;
+    public CallGate(Optional<String> obstacle) {
         this.obstacle = obstacle;
+    }
+
+    /** Call it before the first write. The backup needs the files of the node, which are built after the gate. */
+    public void saveWritesTo(Backup lasting) {
+        backup = Optional.of(lasting);
     }
 
     /** Why all calls are refused. Empty once the gate is open. */
@@ -47,12 +42,6 @@ public final class CallGate {
         obstacle = Optional.of(reason);
     }
 
-    /** Refuses new writes for this time. Returns how many were ever admitted, or nothing while one of them runs. */
-    public OptionalLong refuseWritesFor(Duration time) {
-        refusesWritesUntilNanos = OptionalLong.of(loop.nanoTime() + time.toNanos());
-        return runningWrites.get() > 0 ? OptionalLong.empty() : OptionalLong.of(admittedWrites.get());
-    }
-
     <T> AsyncCalls.Stages<T> read(AsyncCalls.Stages<T> work) {
         return call -> {
             Optional<String> reason = obstacle;
@@ -60,34 +49,10 @@ public final class CallGate {
         };
     }
 
-    /** A write is counted before it looks at the gate. So {@link #refuseWritesFor} either sees it or refuses it. */
     <T> AsyncCalls.Stages<T> write(AsyncCalls.Stages<T> work) {
-        return call -> {
-            if (isExempt(call)) {
-                return work.start(call);
-            }
-            runningWrites.incrementAndGet();
-            Optional<String> reason = obstacle.or(this::reasonToRefuseWrites);
-            if (reason.isPresent()) {
-                runningWrites.decrementAndGet();
-                return refuse(call, reason.get());
-            }
-            admittedWrites.incrementAndGet();
-            try {
-                return Futures.start(() -> work.start(call))
-                        .whenComplete((result, failure) -> runningWrites.decrementAndGet());
-            } catch (RuntimeException | Error bug) {
-                runningWrites.decrementAndGet();
-                throw bug;
-            }
-        };
-    }
-
-    private Optional<String> reasonToRefuseWrites() {
-        OptionalLong until = refusesWritesUntilNanos;
-        return until.isPresent() && loop.nanoTime() - until.getAsLong() < 0
-                ? Optional.of("the last owners are stopping, and the backup would not get this write")
-                : Optional.empty();
+        return read(call -> backup.isEmpty() || call.demand.saves() == Demand.Saves.NOTHING || call.demand.isLocal()
+                ? work.start(call)
+                : call.savedBy(backup.get()).run(work));
     }
 
     /** Such a call shows or changes no file. */

@@ -42,10 +42,12 @@ import io.keplerfs.files.fast.FastWrites;
 import io.keplerfs.files.format.BucketRecord;
 import io.keplerfs.files.format.Manifest;
 import io.keplerfs.files.format.NameRules;
+import io.keplerfs.files.format.StoredVersion;
 import io.keplerfs.files.format.WriteTime;
 import io.keplerfs.files.lookup.BucketCatalog;
 import io.keplerfs.files.lookup.CurrentVersionReader;
 import io.keplerfs.files.usage.QuotaGuard;
+import io.keplerfs.inner.MoveClaim;
 import io.keplerfs.inner.UploadPath;
 import io.keplerfs.spi.QueueRow;
 import io.keplerfs.spi.RegisterKey;
@@ -217,9 +219,30 @@ public record FileCommitter(
         }
         DeleteOptions options = mustReachOwners(asked.durability()) ? asked.withDurability(Durability.QUORUM) : asked;
         return findBucket(bucket, asked.durability(), call.left())
-                .thenCompose(record -> delete(record.registerOf(bucket, key), options, version, call, call.left()))
+                .thenApply(record -> record.registerOf(bucket, key))
+                .thenCompose(register -> saveTargetOfMove(bucket, register, options, call)
+                        .thenCompose(saved -> delete(register, options, version, call, call.left())))
                 .thenCompose(existed -> deleteFromTrash(bucket, key, options, existed, version, call)
                         .thenApply(gone -> existed));
+    }
+
+    /** The last step of a move deletes its source. If the backup got that before the target, it would have the file under neither key. */
+    CompletableFuture<?> saveTargetOfMove(String bucket, RegisterKey source, DeleteOptions options, CallContext call) {
+        if (!call.awaitsBackup() || !options.ifClaimed().orElse(false)) {
+            return completedFuture(true);
+        }
+
+        // A wrapper of the bucket may have put a prefix before the keys that the claim names.
+        String key = source.key();
+        return versions.newest(source, call.left())
+                .thenApply(value -> StoredVersion.current(value)
+                        .flatMap(version -> MoveClaim.in(version.info(source).notes()))
+                        .filter(claim -> key.endsWith(claim.sourceKey()))
+                        .map(claim -> key.substring(
+                                        0, key.length() - claim.sourceKey().length())
+                                + claim.targetKey()))
+                .thenCompose(Futures.ifPresent(
+                        target -> call.saveFirst(bucket, target).thenAccept(saved -> {})));
     }
 
     /**
@@ -240,6 +263,7 @@ public record FileCommitter(
             DeleteOptions plain = DeleteOptions.defaults()
                     .withDurability(trash.keepsVersions() ? Durability.QUORUM : options.durability());
             DeleteOptions same = options.isRetry() ? plain.retryOf(version) : plain.withVersion(version);
+            call.alsoChanges(swept.trash(), key);
             return delete(trash.registerOf(swept.trash(), key), same, version, call, call.left());
         };
         return buckets.findRare(swept.trash(), asksOwners, call.left())

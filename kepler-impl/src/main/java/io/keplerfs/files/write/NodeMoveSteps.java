@@ -91,7 +91,11 @@ record NodeMoveSteps(
     /** The source of a copy goes even if the caller has left. */
     @Override
     public CompletableFuture<Boolean> delete(String key, DeleteOptions options) {
-        return newId().thenCompose(
+        call.alsoChanges(bucketName, prefix + key);
+        return paths.files()
+                .saveTargetOfMove(bucketName, register(key), options, call)
+                .thenCompose(saved -> newId())
+                .thenCompose(
                         id -> paths.files().delete(register(key), options, id, Patience.ENDLESS, options.timeout()));
     }
 

@@ -59,6 +59,7 @@ public record PathChanges(
         NameRules.checkFile(bucket, key);
         if (change instanceof PathChange.Move move) {
             NameRules.checkFile(bucket, move.targetKey());
+            call.alsoChanges(bucket, key);
         }
         Supplier<CompletableFuture<?>> attempt = () ->
                 stepsIn(bucket, "", call).thenCompose(steps -> new PathCall(steps, key, change, options, id).run());

@@ -11,12 +11,15 @@ import io.keplerfs.KeplerException;
 import io.keplerfs.NotFoundException;
 import io.keplerfs.PreconditionFailedException;
 import io.keplerfs.PutOptions;
+import io.keplerfs.UnavailableException;
 import io.keplerfs.Waiting;
 import io.keplerfs.admin.FollowerStatus;
 import io.keplerfs.base.async.Times;
 import io.keplerfs.base.notes.FollowRule;
 import io.keplerfs.cluster.register.ChangeCursor;
 import io.keplerfs.cluster.register.ExpiredCursorException;
+import io.keplerfs.follow.feed.AwaitedWrites.Answer;
+import io.keplerfs.follow.feed.AwaitedWrites.Status;
 import io.keplerfs.follow.targets.FollowClock;
 import io.keplerfs.follow.targets.OperatorNeededException;
 import io.keplerfs.follow.targets.TargetLink;
@@ -61,6 +64,8 @@ public final class BucketFollower implements AutoCloseable {
     private static final Duration RETRY_FAILED_KEYS = Duration.ofHours(1);
     private static final Duration COMPARE_EVERY = Duration.ofDays(7);
 
+    private static final Answer PAUSED = new Answer(Status.PAUSED, "an operator has paused the mirror");
+
     private static final Logger log = LoggerFactory.getLogger(BucketFollower.class);
 
     /**
@@ -69,6 +74,7 @@ public final class BucketFollower implements AutoCloseable {
      * @param newest reads a bucket, never from a cache
      * @param node the label of this node
      * @param token the fencing token of the lease
+     * @param awaited brings the requests of writers who wait for the target
      */
     public record Setup(
             KeplerCluster cluster,
@@ -77,7 +83,8 @@ public final class BucketFollower implements AutoCloseable {
             TargetLink link,
             Delivery.Factory deliveries,
             Crew crew,
-            long token) {}
+            long token,
+            AwaitedWrites awaited) {}
 
     private final Setup setup;
     private final FollowClock clock;
@@ -85,6 +92,7 @@ public final class BucketFollower implements AutoCloseable {
     private final Bucket feed;
     private final String target;
     private final SendPermit permit;
+    private final AwaitedKeys awaited;
 
     /** Null until the state is read. */
     private volatile @Nullable Run run;
@@ -101,6 +109,7 @@ public final class BucketFollower implements AutoCloseable {
         this.feed = setup.cluster.bucket(bucket);
         this.target = setup.link.target().name();
         this.permit = new SendPermit(clock);
+        this.awaited = setup.awaited.follow(bucket);
     }
 
     /** Does what is due, and returns the pause before the next step. Empty if the rule is gone, or {@link #isFenced}. */
@@ -109,7 +118,9 @@ public final class BucketFollower implements AutoCloseable {
             long readNanos = clock.nanoTime();
             Optional<BucketInfo> source = source();
             Optional<FollowRule> rule = source.flatMap(bucket -> FollowRule.in(bucket.settings(), target));
-            if (rule.isEmpty()) {
+            if (mustEndDeliveries(source, rule)) {
+                return Optional.of(SHORTEST_PAUSE);
+            } else if (rule.isEmpty()) {
                 end(source);
                 return Optional.empty();
             }
@@ -119,6 +130,19 @@ public final class BucketFollower implements AutoCloseable {
             log.debug("the follower of {} to {} waits for the cluster", feed.name(), target, unavailable);
             return isFenced ? Optional.empty() : Optional.of(Delivery.RETRIES.first());
         }
+    }
+
+    /** Whether the keys of writers are still under way for a rule that is gone, paused or replaced. It admits no further ones. */
+    private boolean mustEndDeliveries(Optional<BucketInfo> source, Optional<FollowRule> rule) {
+        Run current = run;
+        if (rule.filter(FollowRule::paused).isPresent()) {
+            awaited.close(PAUSED);
+        } else if (rule.isEmpty() || (current != null && !current.state.isOf(source.orElseThrow(), rule.get()))) {
+            awaited.close(AwaitedKeys.STARTING);
+        } else {
+            return false;
+        }
+        return !awaited.isIdle();
     }
 
     /** Whether a later holder of the lease has written the state. */
@@ -155,7 +179,7 @@ public final class BucketFollower implements AutoCloseable {
 
     /** The state of a mirror outlives its bucket. So the status tells that a namesake has no backup. */
     private void end(Optional<BucketInfo> source) throws KeplerException {
-        close();
+        closeRun();
         if (written != null
                 && (written.kind() == FollowerStatus.Kind.WEBHOOK
                         || source.filter(written::isOf).isPresent())) {
@@ -166,7 +190,7 @@ public final class BucketFollower implements AutoCloseable {
 
     private Run runOf(BucketInfo source, FollowRule rule) throws KeplerException {
         if (run == null || !run.state.isOf(source, rule)) {
-            close();
+            closeRun();
             Run loaded = load(source, rule);
             // From here on, the token keeps earlier holders from changing the state that was read.
             loaded.save();
@@ -232,6 +256,11 @@ public final class BucketFollower implements AutoCloseable {
     /** Any thread may call it, to break off a request that no interrupt ends. */
     @Override
     public void close() {
+        setup.awaited.forget(feed.name(), awaited);
+        closeRun();
+    }
+
+    private void closeRun() {
         Run current = run;
         if (current != null) {
             current.closeDelivery();
@@ -281,16 +310,16 @@ public final class BucketFollower implements AutoCloseable {
         Duration step(BucketInfo source, FollowRule now) throws KeplerException, InterruptedException {
             if (!now.equals(rule)) {
                 rule = now;
-                closeDelivery();
+                closeDelivery(now.paused() ? PAUSED : AwaitedKeys.STARTING);
                 workAtNanos = clock.nanoTime();
                 compareAtNanos = workAtNanos;
-                // The last owner resumes its mirror before it stops, and the tick sends the settings of the bucket.
                 tickAtNanos = workAtNanos;
             }
             tellWhetherPaused();
             if (rule.paused()) {
                 return QUIET_PAUSE;
-            } else if (clock.isDue(workAtNanos)) {
+            } else if (clock.isDue(workAtNanos) || (failuresInARow > 0 && awaited.pollRequest())) {
+                // A writer who waits shortens the pause after a failure to that between two steps.
                 workAtNanos = clock.after(attempt(source));
             }
             if (clock.isDue(saveAtNanos)) {
@@ -320,15 +349,18 @@ public final class BucketFollower implements AutoCloseable {
                 failuresInARow = 0;
                 return pause;
             } catch (OperatorNeededException stop) {
-                closeDelivery();
+                closeDelivery(new Answer(Status.STOPPED, "the mirror has stopped: " + describe(stop)));
                 report(describe(stop), true);
+                failuresInARow = 0;
                 return STOPPED_RETRY;
             } catch (IOException | RuntimeException failure) {
-                closeDelivery();
+                closeDelivery(new Answer(Status.WAITING, describe(failure)));
                 if (Thread.currentThread().isInterrupted()) {
                     throw new InterruptedException();
                 } else if (permit.isRevoked()) {
                     return Duration.ZERO;
+                } else if (hasLostCluster(failure)) {
+                    return Delivery.RETRIES.first();
                 }
                 log.debug("the follower of {} to {} has failed", feed.name(), target, failure);
                 report(describe(failure), false);
@@ -337,9 +369,25 @@ public final class BucketFollower implements AutoCloseable {
             }
         }
 
+        /** With temporary disks, the last owner does not wait for the mirror. Health reports an outage of the cluster by itself. */
+        private boolean hasLostCluster(Exception failure) {
+            if (!awaited.isWanted() || !(failure instanceof UnavailableException)) {
+                return false;
+            }
+            try {
+                var unused = newestSource();
+                return false;
+            } catch (KeplerException unavailable) {
+                log.debug("the follower of {} to {} waits for the cluster", feed.name(), target, unavailable);
+                return true;
+            }
+        }
+
         private Delivery work(BucketInfo source) throws IOException, InterruptedException {
             permit.require();
+            awaited.rethrowFailure();
             Delivery open = open(source);
+            admitWriters(open, source);
             if (clock.isDue(tickAtNanos)) {
                 open.tick(source);
                 tickAtNanos = clock.after(TICK_EVERY);
@@ -358,6 +406,25 @@ public final class BucketFollower implements AutoCloseable {
                 saveSoon();
             }
             return open;
+        }
+
+        private void admitWriters(Delivery open, BucketInfo source) throws IOException {
+            if (!awaited.needsSender()) {
+                return;
+            } else if (!open.admitWriters()) {
+                awaited.close(new Answer(Status.WAITING, "the mirror has not ended its first pass"));
+                return;
+            }
+
+            FollowRule admitted = rule;
+            awaited.open(key -> {
+                requireRunning();
+                open.deliverNow(key);
+                // The permit lasts a second, in which the bucket may have been made anew.
+                if (!stillHolds(source, admitted, true)) {
+                    throw new IOException("the bucket or its mirror has changed");
+                }
+            });
         }
 
         private Delivery open(BucketInfo source) throws IOException {
@@ -528,6 +595,12 @@ public final class BucketFollower implements AutoCloseable {
         @Override
         public void requireRunning() throws IOException {
             permit.require();
+            awaited.requireLease();
+        }
+
+        @Override
+        public ByteBudget budget() {
+            return setup.awaited.budget();
         }
 
         @Override
@@ -645,6 +718,11 @@ public final class BucketFollower implements AutoCloseable {
         }
 
         private void closeDelivery() {
+            closeDelivery(AwaitedKeys.STARTING);
+        }
+
+        private void closeDelivery(Answer forWriters) {
+            awaited.close(forWriters);
             Delivery present = delivery.getAndSet(null);
             if (present != null) {
                 present.close();
@@ -653,7 +731,7 @@ public final class BucketFollower implements AutoCloseable {
     }
 
     /** An empty text would mean that there is no problem. */
-    private static String describe(Exception failure) {
+    static String describe(Exception failure) {
         String message = Objects.requireNonNullElse(failure.getMessage(), "");
         return Excerpt.ofMessage(
                 message.isEmpty() || failure instanceof RuntimeException ? failure.toString() : message);

@@ -20,7 +20,7 @@ import java.util.function.Supplier;
 
 /**
  * Brings the changes of one bucket to one target: a mirror, or a webhook. Its calls block, and must end when their thread is
- * interrupted. Only {@link #deliver} runs on several threads at once, each with another key.
+ * interrupted. Only {@link #deliver} runs on several threads at once, each with another key. {@link #deliverNow} runs beside all calls.
  *
  * <p>Each method may throw {@link TargetDownException} or {@link OperatorNeededException}. The follower then closes this delivery, and
  * opens another one for the next attempt, within a minute. Operators read the messages.
@@ -38,8 +38,13 @@ public interface Delivery extends AutoCloseable {
 
     /** The position of the follower. It outlives a delivery, and is not for {@link #deliver}. */
     interface Position {
-        /** Fails if the rule was paused or removed. It is cheap, and the one method that any thread may call. */
+        /** Fails if the rule was paused or removed. It is cheap, and any thread may call it. */
         default void requireRunning() throws IOException {}
+
+        /** The memory that all buckets of the target share. Any thread may ask for it. */
+        default ByteBudget budget() {
+            return new ByteBudget();
+        }
 
         /** Makes the follower begin with every file, and empties the note. That is durable when the call returns. */
         void forget() throws IOException;
@@ -132,6 +137,20 @@ public interface Delivery extends AutoCloseable {
      * @throws KeyRefusedException if other keys may still succeed
      */
     long deliver(Change change) throws IOException;
+
+    /** Prepares for {@link #deliverNow}. Returns false while a restore would not accept the target as whole. */
+    default boolean admitWriters() throws IOException {
+        return false;
+    }
+
+    /**
+     * Returns when the target has the present state of this key for good, or a later one.
+     *
+     * @throws KeyRefusedException if other keys may still succeed
+     */
+    default void deliverNow(String key) throws IOException {
+        throw new IllegalStateException("this delivery admits no writers");
+    }
 
     /**
      * Compares the next page of source and target. A comparison begins after each pass over all files, and once a week. Its pages take

@@ -61,7 +61,7 @@ public final class FollowerState {
 
     int resumes;
 
-    /** The {@link FollowRule#resumes} after which the target has got the whole feed. */
+    /** The {@link FollowRule#resumes} after which the target has got the whole feed. A stopping owner of 0.1.0-M8 waits for it. */
     int caughtUp;
 
     long changes;
@@ -115,14 +115,6 @@ public final class FollowerState {
 
     public Optional<Long> completeMillis() {
         return complete;
-    }
-
-    /**
-     * Whether the target has every change from before the last resume of this rule, but for the failed keys. Only the first comparison
-     * finds the deletes that are older than the first cursor.
-     */
-    public boolean hasCaughtUpAfter(FollowRule rule) {
-        return caughtUp >= rule.resumes() && compared > 0;
     }
 
     public int failedKeys() {

@@ -10,6 +10,9 @@
  * it grows when no follower runs. A mirror delays the changes of a busy file ({@code Pacing}). That wait shows as lag
  * ({@code DelayedChanges}).
  *
+ * <p>With temporary disks, writers do wait for the backup. They ask the holder of the lease, which sends their keys
+ * beside the batches of the feed ({@code AwaitedWrites}).
+ *
  * <h2>Pausing</h2>
  *
  * <p>A <i>rule</i> in the bucket's record names each target. To pause or remove a follower, a node changes that rule,

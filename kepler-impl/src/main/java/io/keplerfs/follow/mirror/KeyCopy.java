@@ -56,9 +56,15 @@ record KeyCopy(
     /** Such a file is read once, for its hash and to be sent. */
     private static final int SMALL_BYTES = 256 << 10;
 
-    /** Hears of copies before they are deleted. */
+    /** Hears of copies before they are deleted or written. */
     interface Announcer {
         void announceDeletes(List<String> keys) throws IOException;
+
+        /** Runs before the bytes of a version are read, and may wait for memory. */
+        void sending(FileInfo file) throws IOException;
+
+        /** Runs on any thread that reads those bytes. */
+        void moved();
     }
 
     /**
@@ -259,6 +265,7 @@ record KeyCopy(
             String name, Optional<Site.Entry> copy, FileSnapshot file, Optional<VersionStamp> stamp, boolean mayReuse)
             throws IOException {
         FileInfo info = file.info();
+        announcer.sending(info);
         Site.Content content;
         String sha256;
         try {
@@ -427,6 +434,7 @@ record KeyCopy(
             @Override
             public int read(byte[] into, int at, int most) throws IOException {
                 guard.requireRunning();
+                announcer.moved();
                 return in.read(into, at, most);
             }
         };

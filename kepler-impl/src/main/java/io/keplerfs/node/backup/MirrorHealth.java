@@ -88,23 +88,6 @@ public final class MirrorHealth {
                         .toList();
     }
 
-    /** Says up to when the target has the changes of a bucket, as it was last read. */
-    String reachOf(String bucket, String target) {
-        Reading reading = last;
-        return reading.mirrors.stream()
-                .filter(mirror ->
-                        mirror.bucket().equals(bucket) && mirror.target().equals(target))
-                .findAny()
-                .map(mirror -> lagOf(mirror, reading)
-                                .map(lag -> "the backup of " + bucket + " reaches until "
-                                        + loop.dateOf(loop.time().millis() - lag.toMillis()))
-                                .orElse("the first pass over " + bucket + " has not ended")
-                        + (mirror.failedKeys() > 0 ? ", without " + mirror.failedKeys() + " refused files" : "")
-                        + ", and its mirror is " + mirror.state().word()
-                        + (mirror.problem().isEmpty() ? "" : ": " + mirror.problem()))
-                .orElse("it is unknown how far the backup of " + bucket + " reaches");
-    }
-
     private Optional<Duration> lagOf(FollowerStatus mirror, Reading reading) {
         return mirror.lag().map(lag -> lag.plusNanos(loop.nanoTime() - reading.atNanos));
     }

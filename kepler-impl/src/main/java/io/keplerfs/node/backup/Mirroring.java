@@ -1,32 +1,44 @@
 package io.keplerfs.node.backup;
 
+import com.google.common.collect.Maps;
 import io.keplerfs.NodeHealth;
 import io.keplerfs.base.async.Loop;
 import io.keplerfs.files.EmbeddedCluster;
 import io.keplerfs.files.context.ApplicationCalls;
 import io.keplerfs.files.context.NodeContext;
-import io.keplerfs.follow.backup.BackupFlush;
+import io.keplerfs.follow.backup.BackupKeeper;
+import io.keplerfs.follow.feed.AwaitedWrites;
+import io.keplerfs.follow.feed.AwaitedWrites.Answer;
+import io.keplerfs.follow.feed.AwaitedWrites.Status;
 import io.keplerfs.spi.MemberInfo;
+import io.keplerfs.values.Target;
+import java.time.Duration;
 import java.util.List;
+import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 
-/** Decides what the mirrors and the backup of a node mean for its calls, its health and its stop. Thread-safe. */
+/** Decides what the mirrors and the backup of a node mean for its calls and its health. Thread-safe. */
 public final class Mirroring {
+    /** A minute later, another cluster may adopt the backup, and would miss a write that this one has acknowledged. */
+    private static final Duration OLDEST_LEASE = Duration.ofMinutes(2);
+
     private final Loop loop;
     private final ApplicationCalls calls;
     private final NodeTargets targets;
     private final Optional<NodeBackup> backup;
     private final MirrorHealth mirrors;
-    private final Optional<FinalBackup> finalBackup;
+    private final Map<String, AwaitedWrites> awaited;
+    private final Optional<FirstPass> firstPass;
 
     /**
      * Must be called before any message can arrive.
      *
      * @param files the cluster of the node, without the gate of the backup
-     * @param hasTemporaryDisks whether the files end with the last owner, whose stop must then wait for the backup
+     * @param hasTemporaryDisks whether the files end with the last owner, so that each write must wait for the backup
      */
     public Mirroring(
             NodeContext node,
@@ -41,12 +53,42 @@ public final class Mirroring {
         this.targets = targets;
         this.backup = backup;
         this.mirrors = new MirrorHealth(loop, targets.adminOf(files, loop)::listAsync);
-        this.finalBackup = backup.filter(own -> hasTemporaryDisks)
-                .flatMap(own -> own.plan()
-                        .backup()
-                        .map(target ->
-                                new BackupFlush(files, files::newestBucketInfo, target.name(), loop.time()::millis))
-                        .map(flush -> new FinalBackup(node, own, flush, mirrors, members)));
+
+        Optional<Target> lasting = backup.filter(own -> hasTemporaryDisks)
+                .flatMap(own -> own.plan().backup());
+        this.awaited = Maps.toMap(
+                targets.byName().keySet(),
+                name -> backup.filter(
+                                own -> own.plan().backup().map(Target::name).equals(Optional.of(name)))
+                        .map(own -> new AwaitedWrites(hasTemporaryDisks, () -> obstacleToWriters(own.keeper())))
+                        .orElseGet(AwaitedWrites::new));
+        SenderRpc senders = new SenderRpc(loop, node.rpc(), node.views()::clusterId, awaited);
+        this.firstPass = lasting.map(target -> saveWrites(
+                backup.orElseThrow(),
+                new BackupSender(loop, node.rpc(), senders, files, members, target.name()),
+                files));
+    }
+
+    private FirstPass saveWrites(NodeBackup own, BackupSender sender, EmbeddedCluster files) {
+        own.gate().saveWritesTo(new BackupWait(loop, sender, files, own));
+        return new FirstPass(loop, sender, files, own.plan()::covers, targets.adminOf(files, loop)::listAsync);
+    }
+
+    private static Optional<Answer> obstacleToWriters(BackupKeeper keeper) {
+        Optional<Duration> age = keeper.leaseAge();
+        if (keeper.refusal().isPresent()) {
+            return keeper.refusal().map(why -> new Answer(Status.STOPPED, why));
+        } else if (age.isEmpty()) {
+            return Optional.of(new Answer(Status.WAITING, "the cluster does not have the lease of the backup yet"));
+        }
+        return age.filter(time -> time.compareTo(OLDEST_LEASE) >= 0)
+                .map(time -> new Answer(
+                        Status.STOPPED, "the cluster has not renewed its lease there for " + time.toSeconds() + " s"));
+    }
+
+    /** Call it once, on the loop. */
+    public void start() {
+        firstPass.ifPresent(pass -> pass.start(backup.orElseThrow()::keepsCallsOut));
     }
 
     /** Empty if the node neither backs up nor restores. */
@@ -54,9 +96,19 @@ public final class Mirroring {
         return backup;
     }
 
-    /** Empty if a stop never waits for the backup. */
-    public Optional<FinalBackup> finalBackup() {
-        return finalBackup;
+    /** Whether each write waits for the backup. */
+    public boolean savesWrites() {
+        return firstPass.isPresent();
+    }
+
+    /** Why this node is not ready although it serves calls. */
+    public Optional<String> obstacle() {
+        return firstPass.flatMap(FirstPass::obstacle);
+    }
+
+    /** The requests of the writers who wait for this target of the node. */
+    public AwaitedWrites awaitedAt(String target) {
+        return Objects.requireNonNull(awaited.get(target));
     }
 
     /** Keeps the calls to these files out for as long as a restore may be due. */

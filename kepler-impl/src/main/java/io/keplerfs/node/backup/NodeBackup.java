@@ -88,7 +88,7 @@ public final class NodeBackup {
                 .join();
         this.isSetUp = hasServed;
         this.stay = new Stay(hasServed, new CompletableFuture<>());
-        this.gate = new CallGate(loop, hasServed ? Optional.empty() : Optional.of(UNDECIDED));
+        this.gate = new CallGate(hasServed ? Optional.empty() : Optional.of(UNDECIDED));
         this.facts = new ClusterFacts(turn.self(), turn.members(), turn.views()) {
             @Override
             public boolean isOpen() {

@@ -150,7 +150,8 @@ class BucketFollowerTest {
                         link,
                         (from, source, rule, to) -> receiver,
                         tasks -> tasks.forEach(Runnable::run),
-                        token),
+                        token,
+                        new AwaitedWrites()),
                 "box");
     }
 

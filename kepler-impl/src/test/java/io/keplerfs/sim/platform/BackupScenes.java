@@ -10,7 +10,7 @@ import java.util.stream.Stream;
 
 /** Plays the scenes in which the backup matters, and checks its laws. It lets time pass, and gives no order but the printed statement. */
 final class BackupScenes {
-    /** A kill may lose the writes of this time. The lease of a dead sender takes 11 s of it. */
+    /** A kill may lose the writes of this time that do not wait for the backup. The lease of a dead sender takes 11 s of it. */
     private static final Duration LAG = Duration.ofSeconds(15);
 
     /** The three minutes of the lease, less the minute between two renewals and the pause of a member. */
@@ -56,7 +56,7 @@ final class BackupScenes {
     /** The signals arrive together, or each when the instance before has ended. */
     void stopAll(List<Instance> old) {
         awaitMirror();
-        judge.law = Law.LAST_STOP;
+        judge.law = Law.SAVED_WRITES;
         long beganNanos = world.loop.nowNanos();
         judge.beginOutage();
         long apartMillis = world.anyOf(List.of(1, 1, 100, 3_000, 40_000));
@@ -65,36 +65,25 @@ final class BackupScenes {
             world.becomesTrue(() -> !instance.isUp(), world.upTo(apartMillis));
         }
         world.becomesTrue(() -> platform.running().isEmpty(), PlatformPlan.FULL_GRACE.plusSeconds(1));
-        if (judge.hasSeenKills()) {
-            run.traffic.excuseWritesSince(beganNanos - LAG.toNanos());
-        }
+        run.traffic.excuseWritesSince(beganNanos - LAG.toNanos());
     }
 
-    /** The target fails shortly before the last stop, and returns within the grace period or after it. */
-    void recreateWithoutTarget(List<Instance> old, boolean returnsInTime) {
+    /** The target fails, the users go on writing, and then all instances are stopped or lost. The target returns later. */
+    void recreateWithoutTarget(List<Instance> old, boolean stopsCleanly) {
         awaitMirror();
+        judge.law = Law.SAVED_WRITES;
+        judge.beginOutage();
+        old.forEach(run.traffic::burst);
+        world.pass(world.upTo(300));
         long downNanos = world.loop.nowNanos();
         setDown(true);
+        old.forEach(run.traffic::burst);
         world.pass(world.upTo(20_000));
-        judge.law = Law.LAST_STOP;
-        judge.beginOutage();
-        judge.mayOutlastGrace = !returnsInTime;
-        boolean hasFullGrace = platform.grace.equals(PlatformPlan.FULL_GRACE);
-        old.forEach(platform::stop);
-        if (returnsInTime) {
-            world.loop.after(world.upTo(15_000), () -> setDown(false));
-        }
+
+        old.forEach(stopsCleanly ? platform::stop : platform::loseMachine);
         world.becomesTrue(() -> platform.running().isEmpty(), PlatformPlan.FULL_GRACE.plusSeconds(1));
-        judge.mayOutlastGrace = false;
-        if (!returnsInTime || !hasFullGrace) {
-            run.traffic.excuseWritesSince(downNanos - LAG.toNanos());
-        }
-        if (!returnsInTime) {
-            if (hasFullGrace && !judge.hasWarned("the backup of files reaches until")) {
-                judge.broken("the log does not say how far the backup reaches");
-            }
-            world.loop.after(world.upTo(60_000), () -> setDown(false));
-        }
+        run.traffic.excuseWritesSince(downNanos - LAG.toNanos());
+        world.loop.after(world.upTo(60_000), () -> setDown(false));
         replaceCluster(old.size());
     }
 
@@ -131,7 +120,7 @@ final class BackupScenes {
         if (offsite.fetchedFiles() > fetched) {
             judge.broken("the restore has begun while the former cluster may still run");
         }
-        judge.law = Law.RESTORE;
+        judge.law = run.plan.restoresByItself() ? Law.SAVED_WRITES : Law.RESTORE;
         awaitRestore();
     }
 

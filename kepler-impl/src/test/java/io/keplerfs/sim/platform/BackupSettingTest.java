@@ -4,8 +4,10 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.keplerfs.Bucket;
+import io.keplerfs.Durability;
 import io.keplerfs.FileInfo;
 import io.keplerfs.NotFoundException;
+import io.keplerfs.PutOptions;
 import io.keplerfs.UnavailableException;
 import io.keplerfs.follow.mirror.SiteKeys;
 import io.keplerfs.sim.Seeds;
@@ -126,22 +128,6 @@ class BackupSettingTest {
         });
     }
 
-    @ParameterizedTest
-    @ValueSource(booleans = {true, false})
-    void theLastStopWarnsOfATrashWithFilesThatHasNoBackup(boolean hasFiles) {
-        PlatformRun.check(temporary(), run -> {
-            Instance old = any(run);
-            Bucket trash = old.await(old.serve(cluster -> cluster.createBucketAsync("kepler-trash.files")));
-            if (hasFiles) {
-                old.await(trash.putAsync("unused", new byte[1]));
-            }
-            recreate(run);
-
-            assertThat(run.judge.hasWarned("the buckets [kepler-trash.files] end with this cluster"))
-                    .isEqualTo(hasFiles);
-        });
-    }
-
     @Test
     void theLastStopSendsTheNewestSettingsOfABucket() {
         PlatformRun.check(temporary(), run -> {
@@ -217,31 +203,11 @@ class BackupSettingTest {
                 .doesNotContainKey("kill");
     }
 
-    @Test
-    void anInstanceThatStartsDuringTheLastStopTakesTheFiles() {
-        PlatformRun.check(temporary(), run -> {
-            run.offsite().isDown = true;
-            run.judge.beginOutage();
-            run.traffic.putOne();
-            run.platform.wanted().forEach(run.platform::stop);
-            run.world.pass(Duration.ofSeconds(6));
-
-            Instance late = run.platform.start();
-
-            assertThat(run.world.becomesTrue(
-                            () -> late.isReady() && run.platform.running().size() == 1, Duration.ofSeconds(24)))
-                    .isTrue();
-            assertThat(run.world.counts).containsEntry("founding", 1L).doesNotContainKey("kill");
-            run.world.pass(Duration.ofSeconds(5));
-        });
-    }
-
     @ParameterizedTest
     @ValueSource(ints = {1, 2})
-    void theLastOwnerWaitsForItsTargetOrSaysHowFarTheBackupReaches(int returnsInTimeIfTwo) {
-        PlatformRun run = PlatformRun.check(temporary(Step.of(Scene.TARGET_DOWN, returnsInTimeIfTwo)));
-
-        assertThat(run.world.counts.containsKey("kill")).isEqualTo(returnsInTimeIfTwo == 1);
+    void aTargetThatIsDownCostsNoWriteAndDelaysNoStop(int stopsCleanlyIfTwo) {
+        PlatformRun run = PlatformRun.check(temporary(Step.of(Scene.TARGET_DOWN, stopsCleanlyIfTwo)));
+        assertThat(run.world.counts).containsKey("restore").doesNotContainKey("kill");
     }
 
     @Test
@@ -296,6 +262,9 @@ class BackupSettingTest {
     void aClusterDoesNotGetReadyIfTheTargetDoesNotFindMostFiles() {
         PlatformRun.check(temporary(), run -> {
             run.traffic.fill(200);
+            // The index gets the last files a moment after their copies.
+            run.traffic.pause();
+            run.world.pass(Duration.ofSeconds(10));
             String reason = reasonToWaitAfter(
                     run,
                     () -> run.offsite().requests.stream()
@@ -393,6 +362,8 @@ class BackupSettingTest {
     @Test
     void aClusterWithFilesKeepsRunningBesideAForeignBackup() {
         PlatformRun.check(temporary(), run -> {
+            // Its writes would fail, because no backup takes them.
+            run.traffic.pause();
             run.platform.backupOfStaging = new Settings(Optional.of(Offsite.OTHER_BUCKET), false, List.of("staging"));
             try (SeedDatabase database = new SeedDatabase(run.world)) {
                 Instance staging = run.platform.startStranger(database);
@@ -455,7 +426,9 @@ class BackupSettingTest {
                 run.offsite().unwritable.addAll(List.of(changed, keys.get(59)));
                 Instance first = run.platform.startStranger(copy);
                 run.world.becomesTrue(first::servesFiles, Duration.ofMinutes(2));
-                done(run, first, bucket -> bucket.putAsync(changed, new byte[3]));
+                // Any other write would wait for the first pass.
+                PutOptions fast = PutOptions.defaults().withDurability(Durability.FAST);
+                done(run, first, bucket -> bucket.putAsync(changed, new byte[3], fast));
                 run.offsite().unwritable.remove(changed);
                 run.world.pass(Duration.ofSeconds(20));
                 run.platform.kill(first);

@@ -286,10 +286,6 @@ final class Instance extends WholeNode {
 
     private CompletableFuture<?> handOver() {
         closingNanos = world.loop.nowNanos();
-        if (backup.isPresent()) {
-            // Spring closes the node when the web server has stopped.
-            life().schedule(world.upTo(run.plan.isSpring ? 2_000 : 1), node().parts()::applicationHasEnded);
-        }
         return node().parts().handOver(Optional.empty());
     }
 

@@ -70,6 +70,7 @@ final class InstanceBackup {
         followers.ttl = Duration.ofSeconds(10);
         followers.releasesLeases = true;
         followers.followsAllBuckets = true;
+        followers.awaited = Optional.of(parts.mirroring().awaitedAt(Offsite.TARGET.name()));
     }
 
     static NodeTargets targetsOf(Settings settings, List<String> restoreWithout) {

@@ -59,9 +59,6 @@ final class Judge {
     /** Whether each instance that is killed now returns with its disk, so that not even a fast write may be lost. */
     boolean isEveryDiskReturning;
 
-    /** Whether the last owner may wait for its target until it is killed. */
-    boolean mayOutlastGrace;
-
     private final PlatformRun run;
     private final World world;
     private final Platform platform;
@@ -214,7 +211,7 @@ final class Judge {
     }
 
     void outlastsGrace(Instance instance) {
-        if (!isMajorityKilled() && !mayOutlastGrace) {
+        if (!isMajorityKilled()) {
             broken(Law.CLEAN_STOP, instance + " does not stop within the grace period");
         }
     }
@@ -263,6 +260,7 @@ final class Judge {
     void callFailed(String call, long beganNanos, Throwable failure) {
         boolean isUnavailable = failure instanceof UnavailableException || failure instanceof IndeterminateException;
         boolean isExcused = (isUnavailable && beganNanos <= outageEndNanos)
+                || (isUnavailable && isRefusedByBackup(failure))
                 || ((isUnavailable || failure instanceof NotFoundException) && beganNanos <= splitEndNanos)
                 || ((isUnavailable || failure instanceof CorruptFileException) && isMajorityKilled());
         if (isExcused) {
@@ -270,6 +268,12 @@ final class Judge {
         } else {
             broken("%s of %.3f s fails: %s".formatted(call, beganNanos / 1e9, failure));
         }
+    }
+
+    /** With temporary disks, a write fails for as long as the target does. */
+    private boolean isRefusedByBackup(Throwable failure) {
+        return String.valueOf(failure.getMessage()).contains("the backup at target")
+                && (run.offsite().isDown || run.offsite().refusesKey);
     }
 
     private boolean isMajorityKilled() {

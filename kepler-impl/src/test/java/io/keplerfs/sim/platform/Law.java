@@ -44,8 +44,8 @@ enum Law {
     OWN_BACKUP,
     /** A cluster never restores while its predecessor may run. */
     PREDECESSOR,
-    /** With temporary disks and a backup, clean stops of all instances lose nothing, if the target answers within the grace period. */
-    LAST_STOP,
+    /** With temporary disks and a backup, a kill of all instances at any moment loses no acknowledged change, also while the target is down. */
+    SAVED_WRITES,
     /** A restore brings back every bucket with its settings, its quota and its mirror, and the access keys. It brings none that was deleted. */
     WHOLE_CLUSTER,
     /** A restored cluster has the same buckets, settings, versions, ids, dates, notes, holds, tokens, quotas and access keys. */

@@ -98,6 +98,11 @@ final class Offsite {
         return answer.join();
     }
 
+    /** Reads a copy of the production bucket without letting time pass. */
+    CompletableFuture<byte[]> peek(String key) {
+        return node.cluster().bucket(World.BUCKET).getAsync(key);
+    }
+
     long fetchedFiles() {
         return requests.stream().filter(Request::fetchesFile).count();
     }

@@ -54,7 +54,7 @@ class PlantedPlatformBugsTest {
             RESTORE_IGNORES_THE_LEASE,    PREDECESSOR, KILL_ALL
             ADOPTION_IGNORES_THE_LINEAGE, OWN_BACKUP,  STAGING_WHILE_DOWN
             CATALOG_HAS_ONLY_NAMED_BUCKETS, WHOLE_CLUSTER, CHANGED_BUCKETS
-            LAST_STOP_IGNORES_THE_BACKUP, LAST_STOP,   TEMPORARY.*RECREATE
+            WRITE_IGNORES_THE_BACKUP,     SAVED_WRITES, TEMPORARY.*KILL_ALL
             """)
     @Tag("recorded")
     void aDrawnPlanWithABackupFindsTheBug(String bug, Law law, String needs) {

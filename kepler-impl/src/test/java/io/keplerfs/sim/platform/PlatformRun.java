@@ -35,9 +35,10 @@ final class PlatformRun {
         archive = new Archive(this);
     }
 
-    /** The target of the backup, if the plan has one. */
+    /** The target of the backup. The first call lets time pass. */
     Offsite offsite() {
-        return Objects.requireNonNull(offsite);
+        offsite = Objects.requireNonNullElseGet(offsite, () -> new Offsite(world));
+        return offsite;
     }
 
     /** Returns the first violation, or an empty list. */

@@ -63,6 +63,11 @@ final class Traffic {
 
     private final Multiset<String> begunPuts = HashMultiset.create();
     private final Multiset<String> endedPuts = HashMultiset.create();
+    /** The same without the reads, which may have seen a write that no backup has got. */
+    private final Map<String, FileHistory<Integer>> sharedWrites = new TreeMap<>();
+
+    private final ShortLives shortLives;
+
     private int puts;
     private int sharedCalls;
     private int open;
@@ -72,6 +77,7 @@ final class Traffic {
     Traffic(PlatformRun run) {
         this.run = run;
         world = run.world;
+        shortLives = new ShortLives(run);
     }
 
     /** Stores the first files, and starts the users. It lets time pass. */
@@ -89,6 +95,7 @@ final class Traffic {
                 run.platform.wanted().stream().filter(Instance::takesCalls).toList();
         if (flows && !serving.isEmpty() && open < MOST_OPEN) {
             Instance instance = world.anyOf(serving);
+            beginShortLife(instance);
             switch (world.random.nextInt(8)) {
                 case 0, 1 -> put(instance, world.oneIn(3));
                 case 2, 3, 4 -> share(instance);
@@ -103,6 +110,7 @@ final class Traffic {
         if (!flows || !instance.takesCalls() || !run.platform.instances.contains(instance)) {
             return;
         }
+        beginShortLife(instance);
         put(instance, world.oneIn(2));
         readAny(instance);
         for (Instance other : run.platform.wanted()) {
@@ -111,6 +119,12 @@ final class Traffic {
                     share(other);
                 }
             });
+        }
+    }
+
+    private void beginShortLife(Instance instance) {
+        if (run.plan.restoresByItself() && world.oneIn(2)) {
+            call(instance, "short life of a file", shortLives::begin, ended -> {});
         }
     }
 
@@ -149,6 +163,8 @@ final class Traffic {
     void beginAgain() {
         stored.clear();
         shared.clear();
+        sharedWrites.clear();
+        shortLives.forget();
         fastPuts.clear();
         hasTornFastPut = false;
         fill(16);
@@ -208,6 +224,9 @@ final class Traffic {
     private void putShared(Instance instance, String key, FileHistory<Integer> history) {
         byte[] content = Ints.toByteArray(sharedCalls);
         FileHistory<Integer>.Call write = history.put(sharedCalls);
+        FileHistory<Integer>.Call unread = sharedWrites
+                .computeIfAbsent(key, any -> new FileHistory<>(Optional.empty(), world.loop::nowNanos))
+                .put(sharedCalls);
         int endedBefore = endedPuts.count(key);
         begunPuts.add(key);
         CompletableFuture<Boolean> put = call(
@@ -224,6 +243,7 @@ final class Traffic {
                 isDone -> {
                     if (isDone) {
                         write.done();
+                        unread.done();
                     } else {
                         world.count("indeterminate race");
                     }
@@ -274,11 +294,15 @@ final class Traffic {
         stored.removeIf(file -> file.mayBeLocal() && pending.contains(file.key()));
     }
 
-    /** Gives up the writes that the backup may lack. It lets time pass. */
+    /** Gives up the writes that the backup may lack. With temporary disks, those are only the fast ones. It lets time pass. */
     void excuseWritesSince(long nanos) {
         pause();
-        stored.removeIf(file -> begunNanos.getOrDefault(file.key(), 0L) >= nanos);
+        boolean writesWait = run.plan.restoresByItself();
+        stored.removeIf(file -> (file.isFast() || !writesWait) && begunNanos.getOrDefault(file.key(), 0L) >= nanos);
         shared.clear();
+        if (writesWait) {
+            shared.putAll(sharedWrites);
+        }
         sharedCalls += CALLS_PER_SHARED_KEY;
     }
 
@@ -355,6 +379,9 @@ final class Traffic {
                     .forEach(file -> run.judge.broken(
                             "a file is lost: the listing lacks " + file.key() + (file.isFast() ? " (fast)" : "")));
         });
+        if (run.plan.restoresByItself()) {
+            call(instance, "listing", shortLives::check, checked -> {});
+        }
         shared.forEach((key, history) -> readShared(instance, key, history));
         stored.forEach(file -> read(world.anyOf(run.platform.wanted()), file));
         awaitCalls();

@@ -7,6 +7,7 @@ import io.keplerfs.KeplerCluster;
 import io.keplerfs.KeplerException;
 import io.keplerfs.files.EmbeddedCluster;
 import io.keplerfs.follow.backup.BackupEnvironment;
+import io.keplerfs.follow.feed.AwaitedWrites;
 import io.keplerfs.follow.feed.BucketFollower;
 import io.keplerfs.follow.feed.Delivery;
 import io.keplerfs.follow.feed.SystemBucket;
@@ -30,6 +31,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executors;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.random.RandomGenerator;
@@ -59,6 +61,9 @@ public final class SimFollowers {
     /** Whether each other bucket with a rule gets a follower too. */
     public boolean followsAllBuckets;
 
+    /** Empty if no writer waits for the target. The known seeds of the planted bugs depend on the default. */
+    public Optional<AwaitedWrites> awaited = Optional.empty();
+
     private CompletableFuture<Boolean> released = CompletableFuture.completedFuture(true);
 
     public SimFollowers(SimThreads threads, String bucket, Consumer<Throwable> bugs) {
@@ -73,13 +78,14 @@ public final class SimFollowers {
         KeplerCluster cluster = threads.blocking(node.cluster());
         EmbeddedCluster files = (EmbeddedCluster) node.cluster();
         TargetLink link = linkOf(life, target);
+        String name = awaited.isPresent() ? AwaitedWrites.holderName(node.name()) : node.name();
         threads.start(life, () -> {
                     while (!isOver) {
                         try {
                             Lease lease = acquire(
                                     SystemBucket.create(cluster),
                                     SystemBucket.lease(target.name()),
-                                    LeaseOptions.of(node.name(), ttl).withPatience(Duration.ofDays(1)),
+                                    LeaseOptions.of(name, ttl).withPatience(Duration.ofDays(1)),
                                     link.clock(),
                                     link.random());
                             hold(
@@ -87,12 +93,13 @@ public final class SimFollowers {
                                     lease,
                                     new BucketFollower.Setup(
                                             cluster,
-                                            name -> threads.ended(files.newestBucketInfo(name)),
+                                            source -> threads.ended(files.newestBucketInfo(source)),
                                             node.name(),
                                             link,
                                             deliveries,
                                             this::runAll,
-                                            lease.token()));
+                                            lease.token(),
+                                            awaited.orElseGet(AwaitedWrites::new)));
                         } catch (KeplerException unavailable) {
                             // The next attempt may find the cluster.
                         }
@@ -121,6 +128,8 @@ public final class SimFollowers {
     private void hold(EmbeddedCluster files, Lease lease, BucketFollower.Setup setup) throws InterruptedException {
         released = new CompletableFuture<>();
         Renewals renewals = new Renewals(lease);
+        SimProcess life = threads.life();
+        setup.awaited().beginTerm(task -> onThread(life, Executors.callable(task)::call), lease::isHeld);
         if (followsAllBuckets) {
             followOthers(files, setup, () -> !isOver && !renewals.isEnded && lease.isHeld());
         }
@@ -130,6 +139,7 @@ public final class SimFollowers {
             }
         } finally {
             renewals.isEnded = true;
+            setup.awaited().endTerm();
         }
         if (releasesLeases) {
             renewals.release();
@@ -165,7 +175,11 @@ public final class SimFollowers {
     }
 
     private void onThread(SimThreads.Work<Boolean> work) {
-        threads.start(threads.life(), work).whenComplete((ended, failure) -> {
+        onThread(threads.life(), work);
+    }
+
+    private void onThread(SimProcess life, SimThreads.Work<?> work) {
+        threads.start(life, work).whenComplete((ended, failure) -> {
             if (failure instanceof Exception) {
                 bugs.accept(failure);
             }

@@ -4,6 +4,7 @@ import com.google.common.collect.Lists;
 import io.keplerfs.spi.RegisterKey;
 import java.io.IOException;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -48,7 +49,7 @@ public final class IndexWriter {
     private volatile IndexHead head = new IndexHead("", 0, Coverage.NONE, List.of(), List.of());
 
     /** The last head that was whole, and its name. It serves restores until this index is whole. */
-    private IndexHead whole = head;
+    private volatile IndexHead whole = head;
 
     private String nameOfWhole = "";
 
@@ -106,6 +107,11 @@ public final class IndexWriter {
         number = 0;
     }
 
+    /** Whether the target has an index that a restore would use. */
+    public boolean hasWholeHead() {
+        return whole.coverage().isWhole();
+    }
+
     public void add(IndexLine line) {
         announced.remove(line.key());
         unwritten.put(line.key(), line);
@@ -123,7 +129,7 @@ public final class IndexWriter {
         while (fresh.stream().anyMatch(unwritten::containsKey)) {
             if (isAnnouncing.compareAndSet(false, true)) {
                 try {
-                    commit(objects, head.coverage());
+                    commitAnnouncements(objects);
                 } finally {
                     isAnnouncing.set(false);
                 }
@@ -132,6 +138,13 @@ public final class IndexWriter {
             }
         }
         announced.addAll(fresh);
+    }
+
+    private void commitAnnouncements(IndexObjects objects) throws IOException {
+        if (number == 0) {
+            throw IndexException.lost(IndexFormat.PREFIX, "has just begun anew");
+        }
+        commit(objects, head.coverage());
     }
 
     public int unwrittenLines() {
@@ -154,17 +167,30 @@ public final class IndexWriter {
     /** Makes the lines that were added durable. */
     public void commit(IndexObjects objects, Coverage coverage) throws IOException {
         Map<String, IndexLine> added = new HashMap<>(unwritten);
+        List<IndexLine> leaving =
+                added.values().stream().filter(IndexLine::isLeaving).toList();
+        if (!head.coverage().isWhole() && hasWholeHead() && !leaving.isEmpty()) {
+            // Restores still use that head, as during the first pass after a restore.
+            IndexHead next = extended(objects, whole, leaving, whole.coverage());
+            objects.put(nameOfWhole, IndexFormat.encode(next));
+            whole = next;
+        }
+        write(objects, extended(objects, head, added.values(), coverage));
+        added.forEach(unwritten::remove);
+    }
+
+    private IndexHead extended(IndexObjects objects, IndexHead before, Collection<IndexLine> added, Coverage coverage)
+            throws IOException {
         Map<String, IndexLine> byKey = new TreeMap<>(RegisterKey::compareKeys);
-        head.lines().forEach(line -> byKey.put(line.key(), line));
-        byKey.putAll(added);
+        before.lines().forEach(line -> byKey.put(line.key(), line));
+        added.forEach(line -> byKey.put(line.key(), line));
         List<IndexLine> lines = List.copyOf(byKey.values());
-        List<IndexHead.Run> runs = new ArrayList<>(head.runs());
+        List<IndexHead.Run> runs = new ArrayList<>(before.runs());
         if (lines.size() > HEAD_LINES) {
             runs.add(writeRun(objects, lines));
             lines = List.of();
         }
-        write(objects, new IndexHead(head.id(), head.serial() + 1, coverage, runs, lines));
-        added.forEach(unwritten::remove);
+        return new IndexHead(before.id(), before.serial() + 1, coverage, runs, lines);
     }
 
     private IndexHead.Run writeRun(IndexObjects objects, List<IndexLine> lines) throws IOException {

@@ -1,0 +1,77 @@
+package io.keplerfs.follow.feed;
+
+import io.keplerfs.follow.targets.FollowClock;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Semaphore;
+
+/**
+ * Keeps the threads of the feed and those of waiting writers apart. A thread may take a turn at the index while it has that of a key, and
+ * never the other way round. Threads wait by the clock of the follower, so that a simulation can run them. Thread-safe.
+ */
+public final class DeliveryTurns {
+    private static final Duration LOOK_EVERY = Duration.ofMillis(5);
+
+    /** More than the threads of a target. */
+    private static final int ANNOUNCERS = 1024;
+
+    public interface Work {
+        void run() throws IOException;
+    }
+
+    public interface Copying {
+        long sentBytes() throws IOException;
+    }
+
+    private final FollowClock clock;
+    private final Set<String> keysUnderWay = ConcurrentHashMap.newKeySet();
+    private final Semaphore atIndex = new Semaphore(ANNOUNCERS);
+    private volatile boolean isKeeperWaiting;
+
+    public DeliveryTurns(FollowClock clock) {
+        this.clock = clock;
+    }
+
+    /** One thread at a time reads a key and sends it. So an older state never overtakes a newer one, even at a target without conditions. */
+    public long ofKey(String key, Copying copying) throws IOException {
+        while (!keysUnderWay.add(key)) {
+            clock.pauseCall(LOOK_EVERY);
+        }
+        try {
+            return copying.sentBytes();
+        } finally {
+            keysUnderWay.remove(key);
+        }
+    }
+
+    /** Any number of threads may announce deletes at once. */
+    public void toAnnounce(Work work) throws IOException {
+        while (isKeeperWaiting || !atIndex.tryAcquire()) {
+            clock.pauseCall(LOOK_EVERY);
+        }
+        try {
+            work.run();
+        } finally {
+            atIndex.release();
+        }
+    }
+
+    /** For the one thread that keeps the index up. No further announcement begins while it waits. */
+    public void toKeepIndex(Work work) throws IOException {
+        isKeeperWaiting = true;
+        try {
+            while (!atIndex.tryAcquire(ANNOUNCERS)) {
+                clock.pauseCall(LOOK_EVERY);
+            }
+        } finally {
+            isKeeperWaiting = false;
+        }
+        try {
+            work.run();
+        } finally {
+            atIndex.release(ANNOUNCERS);
+        }
+    }
+}

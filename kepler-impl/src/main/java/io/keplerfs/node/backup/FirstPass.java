@@ -1,0 +1,101 @@
+package io.keplerfs.node.backup;
+
+import static java.util.concurrent.CompletableFuture.completedFuture;
+
+import io.keplerfs.BucketInfo;
+import io.keplerfs.KeplerCluster;
+import io.keplerfs.admin.FollowerStatus;
+import io.keplerfs.base.async.Futures;
+import io.keplerfs.base.async.Loop;
+import io.keplerfs.follow.feed.AwaitedWrites.Status;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentSkipListSet;
+import java.util.function.BooleanSupplier;
+import java.util.function.Predicate;
+import java.util.function.Supplier;
+
+/**
+ * Keeps a new instance with a temporary disk unready until the backup has had every file once. So a rollout from lasting disks discards
+ * none of them before. A later outage of the target holds up no rollout. Thread-safe.
+ */
+final class FirstPass {
+    private static final Duration LOOK_EVERY = Duration.ofMillis(250);
+    private static final int MOST_NAMED = 10;
+
+    private final Loop loop;
+    private final BackupSender sender;
+    private final KeplerCluster files;
+    private final Predicate<String> covered;
+    private final Supplier<CompletableFuture<List<FollowerStatus>>> followers;
+
+    private volatile Optional<String> obstacle =
+            Optional.of("this node has yet to learn whether the backup has every file");
+
+    FirstPass(
+            Loop loop,
+            BackupSender sender,
+            KeplerCluster files,
+            Predicate<String> covered,
+            Supplier<CompletableFuture<List<FollowerStatus>>> followers) {
+        this.loop = loop;
+        this.sender = sender;
+        this.files = files;
+        this.covered = covered;
+        this.followers = followers;
+    }
+
+    /** Empty for good once the passes have ended. */
+    Optional<String> obstacle() {
+        return obstacle;
+    }
+
+    /** @param isRestoring whether the buckets may still be missing */
+    void start(BooleanSupplier isRestoring) {
+        if (isRestoring.getAsBoolean()) {
+            loop.schedule(LOOK_EVERY, () -> start(isRestoring));
+            return;
+        }
+
+        loop.when(unfinished(), (buckets, unknown) -> {
+            if (buckets != null) {
+                obstacle = Optional.of(buckets).filter(some -> !some.isEmpty()).map(this::describe);
+            }
+            if (obstacle.isPresent()) {
+                loop.schedule(LOOK_EVERY, () -> start(isRestoring));
+            }
+        });
+    }
+
+    private String describe(Set<String> buckets) {
+        return "the disks are temporary, and the backup at target '" + sender.target()
+                + "' has not ended its first pass over the buckets "
+                + buckets.stream().limit(MOST_NAMED).toList() + ". 'kepler mirror list' shows its progress";
+    }
+
+    private CompletableFuture<Set<String>> unfinished() {
+        Set<String> left = new ConcurrentSkipListSet<>();
+        return files.bucketsAsync()
+                .thenCompose(all -> Futures.all(
+                        all.stream().map(BucketInfo::name).filter(covered).toList(),
+                        bucket -> takesWrites(bucket).thenApply(isWhole -> isWhole || left.add(bucket))))
+                .thenCompose(asked -> left.isEmpty() ? completedFuture(List.<FollowerStatus>of()) : followers.get())
+                .thenApply(mirrors -> {
+                    mirrors.stream()
+                            .filter(mirror -> mirror.target().equals(sender.target())
+                                    && mirror.lag().isPresent())
+                            .forEach(mirror -> left.remove(mirror.bucket()));
+                    return left;
+                });
+    }
+
+    /** A restored backup is whole while its mirror still checks each file. */
+    private CompletableFuture<Boolean> takesWrites(String bucket) {
+        return sender.ask(sender.probeOf(bucket))
+                .thenApply(answer ->
+                        answer.filter(reply -> reply.status() == Status.DONE).isPresent());
+    }
+}
