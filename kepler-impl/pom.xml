@@ -44,6 +44,8 @@
     <dependency><groupId>io.netty</groupId><artifactId>netty-codec-http</artifactId><version>${netty.version}</version><optional>true</optional></dependency>
     <!-- For the XXHASH checksums of S3. -->
     <dependency><groupId>com.dynatrace.hash4j</groupId><artifactId>hash4j</artifactId><version>${hash4j.version}</version><optional>true</optional></dependency>
+    <!-- For a target with "credentials": "aws". -->
+    <dependency><groupId>software.amazon.awssdk</groupId><artifactId>auth</artifactId><version>${awssdk.version}</version><optional>true</optional></dependency>
     <!-- For io.keplerfs.micrometer. -->
     <dependency><groupId>io.micrometer</groupId><artifactId>micrometer-core</artifactId><version>${micrometer.version}</version><optional>true</optional></dependency>
     <!-- For io.keplerfs.spring. -->

@@ -26,6 +26,9 @@ module io.keplerfs.impl {
     requires static micrometer.commons;
     requires static micrometer.core;
     requires static micrometer.observation;
+    requires static software.amazon.awssdk.auth;
+    requires static software.amazon.awssdk.identity.spi;
+    requires static software.amazon.awssdk.utils;
     requires static spring.beans;
     requires static spring.boot;
     requires static spring.boot.actuator;

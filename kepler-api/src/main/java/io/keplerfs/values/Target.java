@@ -33,6 +33,7 @@ public final class Target {
     private static final String BUCKET = "bucket";
     private static final String PREFIX = "prefix";
     private static final String HISTORY = "history";
+    private static final String PROVIDER = "credentials";
     private static final String KEY_ID = "accessKeyId";
     private static final String KEY_SECRET = "secretAccessKey";
     private static final String REGION = "region";
@@ -57,7 +58,16 @@ public final class Target {
         /** Any server with the API of S3. It takes mirrors. */
         S3(
                 List.of(URL, KEY_ID, KEY_SECRET),
-                List.of(BUCKET, PREFIX, HISTORY, REGION, SESSION_TOKEN, STORAGE_CLASS, ENCRYPTION, KMS_KEY_ID)),
+                List.of(
+                        BUCKET,
+                        PREFIX,
+                        HISTORY,
+                        REGION,
+                        SESSION_TOKEN,
+                        PROVIDER,
+                        STORAGE_CLASS,
+                        ENCRYPTION,
+                        KMS_KEY_ID)),
 
         /** The HTTP gateways of another KeplerFS cluster. It takes mirrors. */
         KEPLER(List.of(URL), List.of(BUCKET, PREFIX, HISTORY, KEY_ID, KEY_SECRET)),
@@ -91,6 +101,7 @@ public final class Target {
     private final Optional<String> bucket;
     private final String prefix;
     private final boolean keepsHistory;
+    private final boolean usesAwsCredentials;
     private final Optional<Long> bytesPerSecond;
     private final Optional<Path> caFile;
     private final List<String> buckets;
@@ -110,6 +121,8 @@ public final class Target {
         this.bucket = read(BUCKET, kind == Kind.S3 ? TargetText::s3BucketName : TargetText::bucketName);
         this.prefix = read(PREFIX, TargetText::prefix).orElse("");
         this.keepsHistory = read(HISTORY, TargetText::truth).orElse(true);
+        this.usesAwsCredentials =
+                read(PROVIDER, TargetText::credentialsProvider).isPresent();
         this.bytesPerSecond = read(BANDWIDTH, TargetText::bandwidth);
         this.caFile = read(CA_FILE, PathText::setting);
         this.buckets = read(BUCKETS, TargetText::patterns).orElse(List.of("*"));
@@ -123,7 +136,9 @@ public final class Target {
                 throw refusal("field '" + field + "' may have only printable ASCII characters, and no spaces");
             }
         }
-        if (fields.containsKey(KEY_ID) != fields.containsKey(KEY_SECRET)) {
+        if (usesAwsCredentials && (supplier.isPresent() || CREDENTIALS.stream().anyMatch(fields::containsKey))) {
+            throw refusal("field '" + PROVIDER + "' takes the place of the access key, so give only one of them");
+        } else if (fields.containsKey(KEY_ID) != fields.containsKey(KEY_SECRET)) {
             throw refusal("the fields '" + KEY_ID + "' and '" + KEY_SECRET + "' work only together");
         } else if (kind == Kind.S3 && url().getRawQuery() != null) {
             throw refusal("field 'url' takes no query");
@@ -152,6 +167,11 @@ public final class Target {
     /** A server with the API of S3, with credentials that change. See {@link #withCredentials}. */
     public static Target s3(String name, String url, Supplier<TargetCredentials> credentials) {
         return new Target(name, Map.of(KIND, "s3", URL, url), Optional.of(credentials));
+    }
+
+    /** A server with the API of S3, with the credentials that the AWS SDK finds. See {@link #usesAwsCredentials()}. */
+    public static Target s3WithAwsCredentials(String name, String url) {
+        return of(name, Map.of(KIND, "s3", URL, url, PROVIDER, "aws"));
     }
 
     /**
@@ -310,6 +330,14 @@ public final class Target {
         return supplier.isPresent() ? supplier.get().get() : ownCredentials;
     }
 
+    /**
+     * Whether the node asks the default provider of the AWS SDK for credentials, such as those of a role. It then needs
+     * {@code software.amazon.awssdk:auth}, and {@link #credentials()} are empty.
+     */
+    public boolean usesAwsCredentials() {
+        return usesAwsCredentials;
+    }
+
     /** The HTTP proxy for all requests. Without one, the proxy settings of the JVM apply. Its user and password are secret. */
     public Optional<URI> proxy() {
         return proxy;
@@ -401,7 +429,7 @@ public final class Target {
                         && (MAY_BE_EMPTY.contains(field.getKey()) || kind.needed.contains(field.getKey())));
         List<String> missing = new ArrayList<>(kind.needed);
         missing.removeAll(known.keySet());
-        if (supplier.isPresent()) {
+        if (supplier.isPresent() || known.containsKey(PROVIDER)) {
             missing.removeAll(CREDENTIALS);
         }
         if (!missing.isEmpty()) {

@@ -71,6 +71,14 @@ final class TargetText {
         return folder;
     }
 
+    /** The text may be a secret in the wrong field. */
+    static String credentialsProvider(String text) {
+        if (!Words.keyword(text).equals("aws")) {
+            throw new IllegalArgumentException("it must be aws, for the default provider of the AWS SDK");
+        }
+        return "aws";
+    }
+
     static boolean truth(String text) {
         return switch (Words.keyword(text)) {
             case "true" -> true;

@@ -22,8 +22,10 @@ import io.keplerfs.base.rules.MirrorBookkeeping;
 import io.keplerfs.files.RewrapCursor.Stage;
 import io.keplerfs.values.VersionId;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BooleanSupplier;
 import java.util.function.Function;
@@ -129,7 +131,12 @@ record DataKeyWalk(Loop loop, EmbeddedCluster cluster) {
         // A target that takes over deletes the claim, and the copies become its own files.
         return cluster.bucket(at.bucket())
                 .findAsync(MirrorBookkeeping.CLAIM)
-                .thenCompose(claim -> page(at, new Visits(visitor, at.bucket(), claim.isPresent())))
+                .thenCompose(claim -> page(
+                        at,
+                        new Visits(
+                                visitor,
+                                cluster.bucket(at.bucket()),
+                                new ConcurrentHashMap<>(Map.of("", completedFuture(claim.isPresent()))))))
                 .exceptionallyCompose(Futures.recover(NotFoundException.class, deleted -> afterBucket(at)));
     }
 
@@ -178,16 +185,37 @@ record DataKeyWalk(Loop loop, EmbeddedCluster cluster) {
                 });
     }
 
-    /** Hands the data keys of one bucket to a visitor. */
-    private record Visits(Visitor visitor, String bucket, boolean isTarget) {
+    /**
+     * Hands the data keys of one bucket to a visitor.
+     *
+     * @param claims whether a folder has the claim of a mirror, as far as this page has asked
+     */
+    private record Visits(Visitor visitor, Bucket bucket, Map<String, CompletableFuture<Boolean>> claims) {
         CompletableFuture<?> ofUpload(PartUploadInfo upload) {
-            boolean isCopy = isTarget && CopyNotes.isAsSent(upload.contentType(), upload.metadata(), upload.notes());
-            return visit(upload.notes(), isCopy, "the open upload of " + bucket + "/" + upload.key(), IMPOSSIBLE);
+            String what = "the open upload of " + bucket.name() + "/" + upload.key();
+            return CopyNotes.isAsSent(upload.contentType(), upload.metadata(), upload.notes())
+                    ? isInClaimedFolder(upload.key(), 0)
+                            .thenCompose(isCopy -> visit(upload.notes(), isCopy, what, IMPOSSIBLE))
+                    : visit(upload.notes(), false, what, IMPOSSIBLE);
         }
 
         CompletableFuture<?> ofFile(FileInfo file, String what, Replacement replacement) {
-            boolean isCopy = isTarget && CopyNotes.isAsSent(file.contentType(), file.metadata(), file.notes());
-            return visit(file.notes(), isCopy, what, replacement);
+            return CopyNotes.isAsSent(file.contentType(), file.metadata(), file.notes())
+                    ? isInClaimedFolder(file.key(), 0)
+                            .thenCompose(isCopy -> visit(file.notes(), isCopy, what, replacement))
+                    : visit(file.notes(), false, what, replacement);
+        }
+
+        /** Tries the folder that ends at this index of the key, and then those below it. */
+        private CompletableFuture<Boolean> isInClaimedFolder(String key, int end) {
+            int next = key.indexOf('/', end) + 1;
+            return claims.computeIfAbsent(
+                            key.substring(0, end),
+                            folder -> bucket.findAsync(folder + MirrorBookkeeping.CLAIM)
+                                    .thenApply(Optional::isPresent))
+                    .thenCompose(isClaimed -> isClaimed || next == 0 || next > MirrorBookkeeping.MAX_FOLDER_LENGTH
+                            ? completedFuture(isClaimed)
+                            : isInClaimedFolder(key, next));
         }
 
         private CompletableFuture<?> visit(Notes notes, boolean isCopy, String what, Replacement replacement) {
@@ -195,7 +223,7 @@ record DataKeyWalk(Loop loop, EmbeddedCluster cluster) {
             if (wrapped.isPresent() && !isCopy) {
                 return visitor.visit(wrapped.get(), what, replacement);
             }
-            wrapped.ifPresent(key -> visitor.passOver(key, bucket));
+            wrapped.ifPresent(key -> visitor.passOver(key, bucket.name()));
             return completedFuture(null);
         }
     }

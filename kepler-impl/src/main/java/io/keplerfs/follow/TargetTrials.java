@@ -1,14 +1,10 @@
 package io.keplerfs.follow;
 
 import io.keplerfs.BucketInfo;
-import io.keplerfs.ForbiddenException;
-import io.keplerfs.InvalidRequestException;
-import io.keplerfs.NotFoundException;
 import io.keplerfs.admin.FollowerStatus.State;
 import io.keplerfs.admin.MirrorOptions;
 import io.keplerfs.follow.mirror.MirrorTrial;
 import io.keplerfs.follow.mirror.Site;
-import io.keplerfs.follow.targets.OperatorNeededException;
 import io.keplerfs.follow.targets.TargetLink;
 import io.keplerfs.values.Target;
 import java.io.IOException;
@@ -112,14 +108,10 @@ public final class TargetTrials implements MirrorAdmin.Trials, AutoCloseable {
         }
     }
 
-    /** A refusal does not pass without an operator, while an outage may. */
     private static FollowerProblem problemOf(Throwable failure) {
-        boolean isRefusal = failure instanceof OperatorNeededException
-                || failure instanceof ForbiddenException
-                || failure instanceof NotFoundException
-                || failure instanceof InvalidRequestException;
         return new FollowerProblem(
-                isRefusal ? State.STOPPED : State.RETRYING, Objects.toString(failure.getMessage(), failure.toString()));
+                MirrorTrial.isRefusal(failure) ? State.STOPPED : State.RETRYING,
+                Objects.toString(failure.getMessage(), failure.toString()));
     }
 
     @Override

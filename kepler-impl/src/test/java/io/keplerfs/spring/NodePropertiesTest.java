@@ -134,6 +134,21 @@ class NodePropertiesTest {
     }
 
     @Test
+    void aTargetMayShareABucketWithoutVersionsAndUseARole() {
+        KeplerOptions options = options(
+                "kepler.targets.offsite.kind=s3",
+                "kepler.targets.offsite.url=https://s3.example.com",
+                "kepler.targets.offsite.credentials=aws",
+                "kepler.targets.offsite.prefix=shop",
+                "kepler.targets.offsite.history=false");
+
+        assertThat(options.targets())
+                .containsExactly(Target.s3WithAwsCredentials("offsite", "https://s3.example.com")
+                        .withPrefix("shop")
+                        .withHistory(false));
+    }
+
+    @Test
     void targetsHaveTheFieldsOfTheirFile() {
         String[] offsite = {
             "kepler.targets.offsite.kind=s3",

@@ -17,6 +17,9 @@ public final class MirrorBookkeeping {
     /** The keys of the files that say which cluster writes the backup begin with this. */
     public static final String LEASES = ".kepler/lease/";
 
+    /** The longest prefix of a target, with the folder of the bucket with the longest name. */
+    public static final int MAX_FOLDER_LENGTH = 208;
+
     private MirrorBookkeeping() {}
 
     /** A backup may lie in any folder of its bucket. */

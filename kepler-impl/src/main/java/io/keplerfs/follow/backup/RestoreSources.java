@@ -343,7 +343,7 @@ record RestoreSources(BackupPlan plan, BackupEnvironment environment, OwnCluster
         for (BackupHome home : homesAt(backup.orElseThrow())) {
             try {
                 home.ask(home.root(), site -> {
-                    SiteOwner.requireFitForBackup(site);
+                    SiteOwner.requireFitForBackup(site, target);
                     return true;
                 });
             } catch (TargetDownException failure) {

@@ -55,6 +55,10 @@ public final class ImportRun {
 
     /** The caller closes the link. */
     public ImportRun(BucketImport options, KeplerCluster cluster, String name, TargetLink link) {
+        if (!link.target().prefix().isEmpty()) {
+            throw new IllegalArgumentException(
+                    "the source of an import takes no field 'prefix'. Select the keys with the prefix of the import");
+        }
         this.options = options;
         this.destination = new RestoreDestination(cluster, name);
         this.link = link;

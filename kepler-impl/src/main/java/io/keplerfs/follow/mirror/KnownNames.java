@@ -6,7 +6,9 @@ import com.google.errorprone.annotations.concurrent.GuardedBy;
 import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -18,6 +20,12 @@ import org.slf4j.LoggerFactory;
 final class KnownNames {
     /** A large site is listed bit by bit, between the pages of changes. */
     private static final int PAGES_AT_ONCE = 4;
+
+    /**
+     * A listing may have so many more old versions than current files. With more, it begins anew without them, and the put of each new
+     * file asks the site for the names that could be in its way. So no cost grows with the history of the site.
+     */
+    private static final int SPARE_OLD_VERSIONS = 3000;
 
     private static final int FIRST_CAPACITY = 4096;
     private static final double DOUBTS = 0.0005;
@@ -32,22 +40,35 @@ final class KnownNames {
     private long freePlaces;
 
     private volatile boolean isComplete;
+    private volatile boolean hasOldNames = true;
+    private long allowedOldVersions = SPARE_OLD_VERSIONS;
     private Optional<String> next = Optional.empty();
 
     /** Goes on with the listing. One thread calls it, while no file is written. A failure only costs requests. */
     void learn(Site site) throws InterruptedIOException {
         try {
             for (int pages = 0; pages < PAGES_AT_ONCE && !isComplete; pages++) {
-                Site.Page page = site.listNames(next);
+                Site.Page page = hasOldNames ? site.listNames(next) : site.list(next);
                 page.files().forEach(file -> add(file.key()));
                 next = page.next();
                 isComplete = next.isEmpty();
+                allowedOldVersions += 2 * currentFilesIn(page) - page.files().size();
+                if (!isComplete && hasOldNames && allowedOldVersions < 0) {
+                    hasOldNames = false;
+                    next = Optional.empty();
+                }
             }
         } catch (InterruptedIOException closing) {
             throw closing;
         } catch (IOException failure) {
             log.debug("the names at a target could not be listed", failure);
         }
+    }
+
+    private static long currentFilesIn(Site.Page page) {
+        Map<String, Site.Listed> byKey = new HashMap<>();
+        page.files().forEach(line -> byKey.merge(line.key(), line, (one, other) -> one.marker() ? one : other));
+        return byKey.values().stream().filter(line -> !line.marker()).count();
     }
 
     /** Must come before each put. */
@@ -69,7 +90,7 @@ final class KnownNames {
                 return false;
             }
         }
-        return isComplete && !mayHave(key + "/");
+        return isComplete && hasOldNames && !mayHave(key + "/");
     }
 
     private synchronized void put(String name) {

@@ -19,6 +19,7 @@ import io.keplerfs.admin.MirrorCopy.Finding;
 import io.keplerfs.admin.MirrorCopy.Outcome;
 import io.keplerfs.base.encryption.CopyNotes;
 import io.keplerfs.base.rules.CopyGrants;
+import io.keplerfs.base.rules.MirrorBookkeeping;
 import io.keplerfs.follow.mirror.index.IndexFormat;
 import io.keplerfs.follow.targets.FollowClock;
 import io.keplerfs.restore.RestoreDestination;
@@ -85,6 +86,7 @@ public final class MirrorPromotion {
         MirrorClaim claim = lastClaim();
         Optional<Instant> completeAt;
         if (claim.createdMillis() != info.createdAt().toEpochMilli()) {
+            requireNoOtherCopiesExposed(claim);
             completeAt = requireWhole(info, claim, force);
             new MirrorClaim(
                             claim.bucket(),
@@ -142,6 +144,20 @@ public final class MirrorPromotion {
         }
         throw new PreconditionFailedException("no mirror has written to " + bucket.name() + ", because it has no file "
                 + SiteKeys.CLAIM + ". Run this at the site that has the copies");
+    }
+
+    /** The policy and the ACL of this bucket would also hold for the copies of other buckets, such as those of its trash. */
+    private void requireNoOtherCopiesExposed(MirrorClaim claim) throws IOException {
+        if (CopyGrants.withoutGrants(claim.bucket(), claim.settings()).equals(claim.settings())) {
+            return;
+        }
+        Site.forEach(next -> site.listBelow(SiteKeys.BUCKETS, false, next), other -> {
+            if (!MirrorBookkeeping.includes(other.key())) {
+                throw new PreconditionFailedException(bucket.name()
+                        + " was not promoted, because its policy or its ACL grants access, and " + SiteKeys.BUCKETS
+                        + " has copies of other buckets. Restore those that you need, and then delete that folder");
+            }
+        });
     }
 
     /** Returns the time up to which the copies have all changes. */

@@ -1,6 +1,9 @@
 package io.keplerfs.follow.mirror;
 
 import io.keplerfs.BucketInfo;
+import io.keplerfs.ForbiddenException;
+import io.keplerfs.InvalidRequestException;
+import io.keplerfs.NotFoundException;
 import io.keplerfs.admin.MirrorOptions;
 import io.keplerfs.follow.targets.OperatorNeededException;
 import io.keplerfs.text.Excerpt;
@@ -24,11 +27,52 @@ public final class MirrorTrial {
         if (claim.isPresent()) {
             ClaimGuard.requireClaimOf(source, claim.get(), target.name());
         } else {
+            requireOwnFolder(site, target);
             for (Site.Listed listed : first.files()) {
                 ClaimGuard.requireNoFile(listed, source, target.name());
             }
         }
         site.tryWriting();
+    }
+
+    /**
+     * Says why the site does not take a backup until an operator acts. It leaves no object there.
+     *
+     * @return empty if the site takes one
+     * @throws IOException if the site is down or full, and so has not told
+     */
+    public static Optional<String> refusal(Site site, Target target, MirrorOptions options) throws IOException {
+        try {
+            site.tryWriting();
+            // A mirror also needs the permission to list.
+            var unused = site.listBelow(SiteKeys.CLAIM, false, Optional.empty());
+            requireHistory(site, target, options);
+            requireOwnFolder(site, target);
+            return Optional.empty();
+        } catch (IOException failure) {
+            if (!isRefusal(failure)) {
+                throw failure;
+            }
+            return Optional.of(String.valueOf(failure.getMessage()));
+        }
+    }
+
+    /** Whether this failure of a trial does not pass without an operator, as an outage may. */
+    public static boolean isRefusal(Throwable failure) {
+        return failure instanceof OperatorNeededException
+                || failure instanceof ForbiddenException
+                || failure instanceof NotFoundException
+                || failure instanceof InvalidRequestException;
+    }
+
+    /** The mirror of the outer backup would take the objects of this one for copies of deleted files. */
+    static void requireOwnFolder(Site site, Target target) throws IOException {
+        Optional<String> outer = target.prefix().isEmpty() ? Optional.empty() : site.enclosingBackup();
+        if (outer.isPresent()) {
+            throw new OperatorNeededException("the prefix " + target.prefix() + " of target '" + target.name()
+                    + "' lies within the backup that has written " + outer.get()
+                    + ", whose mirror would delete the copies. Choose a prefix beside that backup, or another bucket");
+        }
     }
 
     /** Says that the access key can destroy the backup. Empty if it cannot, or if that is unknown. */
@@ -88,11 +132,9 @@ public final class MirrorTrial {
         }
 
         /** Fails unless a mirror with the default options could write to this site. It leaves no object there. */
-        public static void requireFitForBackup(Site site) throws IOException {
-            if (!site.keepsVersions()) {
-                throw new OperatorNeededException(
-                        site.whyNoVersions() + ", so a delete would destroy the copy too. Turn versioning on there");
-            }
+        public static void requireFitForBackup(Site site, Target target) throws IOException {
+            requireHistory(site, target, MirrorOptions.defaults());
+            requireOwnFolder(site, target);
             site.tryWriting();
         }
     }

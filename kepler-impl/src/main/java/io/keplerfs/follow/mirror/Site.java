@@ -54,6 +54,11 @@ public interface Site extends AutoCloseable {
         return "the bucket at the target keeps no versions";
     }
 
+    /** The name of the claim or the catalog of a backup in which the prefix of the target lies. Empty also if the key may not look. */
+    default Optional<String> enclosingBackup() throws IOException {
+        return Optional.empty();
+    }
+
     /** Fails as a put would for the access key or the options of the target. It leaves no file and no version. */
     default void tryWriting() throws IOException {}
 

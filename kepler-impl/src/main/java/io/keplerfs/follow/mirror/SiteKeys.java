@@ -1,6 +1,8 @@
 package io.keplerfs.follow.mirror;
 
 import io.keplerfs.base.rules.MirrorBookkeeping;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
 
@@ -47,6 +49,18 @@ public final class SiteKeys {
                 .filter(folder -> reached.startsWith(folder) && !prefix.startsWith(folder))
                 .map(folder -> folder.substring(0, folder.length() - 1) + (char) ('/' + 1))
                 .findAny();
+    }
+
+    /** The names that the claim or the catalog of a backup around this folder would have in the bucket. */
+    public static List<String> ofEnclosingBackups(String folder) {
+        int place = folder.indexOf(BUCKETS);
+        String prefix = place < 0 ? folder : folder.substring(0, place);
+        List<String> names = new ArrayList<>();
+        for (int end = 0; end < prefix.length(); end = prefix.indexOf('/', end) + 1) {
+            names.add(prefix.substring(0, end) + CLAIM);
+            names.add(prefix.substring(0, end) + CATALOG);
+        }
+        return names;
     }
 
     /** The key in the source. Empty for the claim, and for the site's own objects. */

@@ -61,6 +61,9 @@ final class S3Sender {
     private static final Pattern CONTROL_REFERENCE =
             Pattern.compile("(?i)&#(x0*([0-8bcef]|1[0-9a-f]|fff[ef])|0*([0-8]|1[124-9]|2[0-9]|3[01]|6553[45]));");
 
+    /** SeaweedFS 4.18 numbers a request with the nanoseconds since 1970, and four random bytes. */
+    private static final Pattern REQUEST_OF_SEAWEED_FS = Pattern.compile("1[0-9A-F]{23}");
+
     /** Reads a successful answer. If it breaks off, the request is sent again. */
     interface Reader<T> {
         T read(TargetAnswer answer) throws IOException;
@@ -73,6 +76,7 @@ final class S3Sender {
 
     private volatile String region;
     private volatile String server = "";
+    private volatile boolean isSeaweedFs;
     private volatile @Nullable Derived lastKey;
 
     /** How far the server's clock is ahead, once it has refused a request for that reason. */
@@ -101,9 +105,19 @@ final class S3Sender {
         return address.folder();
     }
 
+    /** A sender for the names outside the folder. */
+    S3Sender ofWholeBucket() {
+        return new S3Sender(link, address.inFolder(""), site, stall);
+    }
+
     /** What the server has last called itself. A proxy may change that, so only speed may depend on it. */
     String server() {
         return server;
+    }
+
+    /** Whether any answer has looked like one of SeaweedFS, also behind a proxy that gives its own name. A wrong yes costs only time. */
+    boolean isSeaweedFs() {
+        return isSeaweedFs;
     }
 
     @CanIgnoreReturnValue
@@ -251,6 +265,13 @@ final class S3Sender {
     private TargetAnswer successful(SiteRequest request, TargetCredentials key) throws IOException {
         TargetAnswer answer = once(request, key);
         server = answer.headers().firstValue("Server").orElse("");
+        if (server.startsWith("SeaweedFS")
+                || answer.headers()
+                        .firstValue("x-amz-request-id")
+                        .filter(REQUEST_OF_SEAWEED_FS.asMatchPredicate())
+                        .isPresent()) {
+            isSeaweedFs = true;
+        }
         int status = answer.statusCode();
         boolean isHead = request.method().equals("HEAD");
         boolean isMarker = status == 405 && ObjectHead.isMarker(answer.headers());

@@ -20,8 +20,8 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Lists a bucket. In one with versions, the current files come from the list of versions too: SeaweedFS 4.18 ends the other list
- * early there. At Google, and for a key that may not list versions, they come from ListObjectsV2. The position of a page is the query for the next one. Callers
+ * Lists a bucket. The current files come from ListObjectsV2, so that old versions cost no requests. SeaweedFS 4.18 ends that list early
+ * in a bucket with versions, so there they come from the list of versions, if the key may read it. The position of a page is the query for the next one. Callers
  * give and get names within the folder of the site. Thread-safe.
  */
 final class SiteListing {
@@ -104,14 +104,19 @@ final class SiteListing {
         return Boolean.TRUE.equals(hasVersions);
     }
 
-    private boolean listsVersions() throws IOException {
+    private boolean canListVersions() throws IOException {
         return hasVersions() && !needsPlainListing;
+    }
+
+    /** Whether the current files must come from the list of versions. */
+    private boolean listsVersions() throws IOException {
+        return canListVersions() && sender.isSeaweedFs();
     }
 
     /** Whether a name begins with this, also that of an old version. */
     boolean hasAny(String prefix) throws IOException {
         // SeaweedFS hides no old versions, and reads the whole folder around the prefix to list them.
-        SiteRequest request = first(listsVersions() && !sender.server().startsWith("SeaweedFS"), prefix)
+        SiteRequest request = first(canListVersions() && !sender.server().startsWith("SeaweedFS"), prefix)
                 .withParameter("max-keys", "1");
         return !ofCurrent(request, pages::read).lines().isEmpty();
     }
@@ -163,9 +168,12 @@ final class SiteListing {
                 next.isPresent() ? requestAt(next.get()) : first(ofVersions || listsVersions(), prefix), !ofVersions);
     }
 
-    /** Lists the current objects of a bucket that no mirror has written, so every name is a key. */
+    /**
+     * Lists the current objects of a bucket that no mirror has written, so every name is a key. No index would show a list that ends early, so this
+     * prefers the list of versions at every server.
+     */
     ServerPage objects(String prefix, Optional<String> next) throws IOException {
-        SiteRequest first = first(listsVersions(), prefix);
+        SiteRequest first = first(canListVersions(), prefix);
         ServerPage page = ofCurrent(next.map(SiteListing::requestAt).orElse(first), this::withoutGaps);
         return new ServerPage(
                 page.lines().stream()
@@ -175,9 +183,9 @@ final class SiteListing {
                 page.next());
     }
 
-    /** Lists the names that {@link #hasAny} would find. */
+    /** Lists the names that {@link #hasAny} would find. At AWS, the name of an old version is in nobody's way. */
     Page names(Optional<String> next) throws IOException {
-        SiteRequest request = next.isPresent() ? requestAt(next.get()) : first(listsVersions());
+        SiteRequest request = next.isPresent() ? requestAt(next.get()) : first(canListVersions() && !isAws);
         ServerPage page = ofCurrent(request, this::withoutGaps);
         return withKeys(inFolder(
                 request, page.lines().stream().map(ServerPage.Line::object).toList(), page.next()));

@@ -1,6 +1,7 @@
 package io.keplerfs.follow.targets;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
+import io.keplerfs.ForbiddenException;
 import io.keplerfs.text.HostText;
 import io.keplerfs.text.UrlHost;
 import io.keplerfs.values.Target;
@@ -35,6 +36,9 @@ public final class TargetLink implements AutoCloseable {
 
     @GuardedBy("this")
     private @Nullable TargetConnections connections;
+
+    @GuardedBy("this")
+    private @Nullable AwsCredentials aws;
 
     @GuardedBy("this")
     private boolean isClosed;
@@ -108,7 +112,10 @@ public final class TargetLink implements AutoCloseable {
     }
 
     /** Asks for the credentials of the next request. The text of the supplier's failure may have a secret, so only its type is told. */
-    public TargetCredentials credentials() throws TargetDownException {
+    public TargetCredentials credentials() throws IOException {
+        if (target.usesAwsCredentials()) {
+            return credentialsOfAws();
+        }
         TargetCredentials now;
         try {
             now = Objects.requireNonNull(target.credentials());
@@ -123,6 +130,32 @@ public final class TargetLink implements AutoCloseable {
             throw new TargetDownException("the supplier of credentials for target " + target + " has given empty ones");
         }
         return now;
+    }
+
+    /** Without credentials this instance can back nothing up, so that counts as a refusal. */
+    private TargetCredentials credentialsOfAws() throws IOException {
+        try {
+            return aws().current();
+        } catch (RuntimeException failure) {
+            if (Thread.currentThread().isInterrupted()) {
+                throw new InterruptedIOException(
+                        "the request for the credentials of target " + target + " was interrupted");
+            }
+            throw new ForbiddenException(
+                    "the AWS SDK has found no credentials for target " + target
+                            + ". Give this process a role, and for a web identity, as on EKS, add"
+                            + " software.amazon.awssdk:sts. The logger software.amazon.awssdk.auth has the reasons at the level DEBUG",
+                    failure);
+        }
+    }
+
+    private synchronized AwsCredentials aws() throws IOException {
+        if (isClosed) {
+            throw TargetConnections.closed(target);
+        } else if (aws == null) {
+            aws = new AwsCredentials();
+        }
+        return aws;
     }
 
     /**
@@ -188,6 +221,9 @@ public final class TargetLink implements AutoCloseable {
         isClosed = true;
         if (connections != null) {
             connections.close();
+        }
+        if (aws != null) {
+            aws.close();
         }
     }
 }

@@ -40,7 +40,8 @@ final class WatchedTargetsFile {
     /** The targets of the start, whose credentials follow the file. */
     List<Target> targets() {
         return atStart.stream()
-                .map(target -> target.withCredentials(() -> credentialsOf(target)))
+                .map(target ->
+                        target.usesAwsCredentials() ? target : target.withCredentials(() -> credentialsOf(target)))
                 .toList();
     }
 
@@ -68,6 +69,7 @@ final class WatchedTargetsFile {
     private void update(Target started, List<Target> now) {
         for (Target target : now) {
             if (target.name().equals(started.name())
+                    && target.usesAwsCredentials() == started.usesAwsCredentials()
                     && target.kind() == started.kind()
                     && target.urls().equals(started.urls())) {
                 if (!target.credentials().equals(credentials.getOrDefault(target.name(), started.credentials()))) {
@@ -77,6 +79,9 @@ final class WatchedTargetsFile {
                 return;
             }
         }
-        log.warn("{} lacks target {} or has another url for it. It stays as it is until a restart", file, started);
+        log.warn(
+                "{} lacks target {} or has another url or source of credentials for it. It stays as it is until a restart",
+                file,
+                started);
     }
 }

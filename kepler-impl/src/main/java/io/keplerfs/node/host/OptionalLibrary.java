@@ -21,7 +21,16 @@ public enum OptionalLibrary {
     OKHTTP(
             "okhttp3.RequestBody",
             "EMPTY",
-            "Use com.squareup.okhttp3:okhttp-jvm 5.1 or later, and exclude an older com.squareup.okhttp3:okhttp, which hides it");
+            "Use com.squareup.okhttp3:okhttp-jvm 5.1 or later, and exclude an older com.squareup.okhttp3:okhttp, which hides it"),
+    /** For the credentials of a role. */
+    AWS_SDK(
+            "software.amazon.awssdk.auth.credentials.DefaultCredentialsProvider",
+            "builder",
+            "Add the dependency software.amazon.awssdk:auth"
+                    + (OptionalLibrary.class.getModule().isNamed()
+                            ? " and start Java with --add-modules software.amazon.awssdk.auth"
+                            : "")
+                    + ", or give the target an access key. The server and the command kepler do not have the SDK");
 
     private final String type;
     private final String member;
@@ -56,6 +65,9 @@ public enum OptionalLibrary {
         if (target.kind() == Target.Kind.KEPLER && !OKHTTP.isUsable()) {
             throw new IllegalStateException(
                     "target " + target + " cannot be used, because OkHttp is missing or too old. " + OKHTTP.advice());
+        } else if (target.usesAwsCredentials() && !AWS_SDK.isUsable()) {
+            throw new IllegalStateException("target " + target
+                    + " has \"credentials\": \"aws\", but the AWS SDK is missing. " + AWS_SDK.advice());
         }
     }
 }

@@ -75,11 +75,6 @@ public final class DirectorySalvageProvider implements SalvageProvider {
     private static InnerCopy openCopy(KeplerCluster cluster, String bucket, List<String> neighbours, Target target)
             throws IOException {
         RequiredLibraries.check();
-        try {
-            OptionalLibrary.requireFor(target);
-        } catch (IllegalStateException missing) {
-            throw new IOException(missing.getMessage(), missing);
-        }
         return Sites.copyOf(cluster, bucket, neighbours, linkTo(target, "mirror"));
     }
 
@@ -107,7 +102,12 @@ public final class DirectorySalvageProvider implements SalvageProvider {
                 listener);
     }
 
-    private static TargetLink linkTo(Target target, String label) {
+    private static TargetLink linkTo(Target target, String label) throws IOException {
+        try {
+            OptionalLibrary.requireFor(target);
+        } catch (IllegalStateException missing) {
+            throw new IOException(missing.getMessage(), missing);
+        }
         FollowClock clock = new MachineClock(System::currentTimeMillis);
         return new TargetLink(target, clock, new NodeThreads(label).of("copy"), new SecureRandom());
     }

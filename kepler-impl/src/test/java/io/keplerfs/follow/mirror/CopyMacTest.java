@@ -61,6 +61,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** No change of an encrypted copy goes unnoticed, and the keys of a target do not touch it. */
@@ -374,8 +375,8 @@ class CopyMacTest {
     }
 
     @ParameterizedTest
-    @ValueSource(ints = {1, 5})
-    void aTargetRotatesItsOwnKeyAndLeavesTheCopiesAlone(int oldKey) throws IOException {
+    @CsvSource({"1, ''", "5, ''", "5, shop/.kepler/buckets/trash/"})
+    void aTargetRotatesItsOwnKeyAndLeavesTheCopiesAlone(int oldKey, String folder) throws IOException {
         keysOfTarget = List.of(key(oldKey));
         try (KeplerNode target = KeplerNode.start(inMemory("b")
                 .encryptionKeys(() -> Map.of("default", keysOfTarget))
@@ -384,15 +385,16 @@ class CopyMacTest {
                     .bucket(target.cluster()
                             .createBucket("copy", TwoSites.VERSIONED.withEncryption())
                             .name());
-            Site site = new KeplerSite(target.cluster(), "copy");
+            Site site = new KeplerSite(target.cluster(), "copy", folder);
             MirrorDelivery mirror = two.begin(two.source, MirrorOptions.defaults(), site, 1);
             putInParts("encrypted");
             putBeforeEncryption(two.source, "plain", "plain".getBytes(UTF_8));
             deliver(mirror, "encrypted", "plain");
             mirror.afterChanges(true, false);
-            Site.Description sent = stored(copies, "encrypted").description();
+            Site.Description sent = stored(copies, folder + "encrypted").description();
             PartUpload brokenOff = copies.beginParts(
-                    "open", StoredContent.optionsOf(sent, Optional.empty()).withStoredBytes());
+                    folder + "open",
+                    StoredContent.optionsOf(sent, Optional.empty()).withStoredBytes());
 
             keysOfTarget = List.of(key(6), key(oldKey));
             DataKeys.Report report = rewrap(target);
@@ -413,7 +415,7 @@ class CopyMacTest {
 
             // The target takes over.
             brokenOff.abort();
-            copies.delete(SiteKeys.CLAIM);
+            copies.delete(folder + SiteKeys.CLAIM);
             keysOfTarget = List.of(key(6), key(1));
             assertThat(rewrap(target).rewrapped()).isOne();
         }

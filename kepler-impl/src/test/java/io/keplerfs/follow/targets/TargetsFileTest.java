@@ -48,11 +48,14 @@ class TargetsFileTest {
     void eachOptionalFieldHasItsValue() throws IOException {
         List<Target> targets = TargetsFile.read(file("""
                 {"cloud": {"Kind": "S3", "url": "HTTPS://s3.example.com", "access_key_id": "id", "secret-access-key": "s",
-                           "region": "eu-1", "bandwidth": "2.5 MB/s", "buckets": ["logs-*", "photos"], "caFile": null},
+                           "region": "eu-1", "bandwidth": "2.5 MB/s", "buckets": ["logs-*", "photos"], "caFile": null,
+                           "prefix": "/backups/shop", "history": false},
                  "other": {"kind": "kepler", "url": ["a:3000", "b:3000"], "caFile": "ca.pem"}}"""));
 
         Target cloud = targets.get(0);
         assertThat(cloud.url()).hasToString("https://s3.example.com");
+        assertThat(targets).extracting(Target::prefix).containsExactly("backups/shop/", "");
+        assertThat(targets).extracting(Target::keepsHistory).containsExactly(false, true);
         assertThat(cloud.region()).hasValue("eu-1");
         assertThat(cloud.bytesPerSecond()).hasValue(2_500_000);
         assertThat(List.of("logs-1", "photos", "photos2", "log"))
@@ -85,6 +88,13 @@ class TargetsFileTest {
             "bucket": "copy"        | "encryption": ""            | field 'encryption' is empty
             "bucket": "copy"        | "encryption": "rot13"       | field 'encryption': it must be
             "bucket": "copy"        | "proxy": "socks5://a:SECRET@b:1" | field 'proxy': an HTTP proxy
+            "bucket": "copy"        | "prefix": ""                | field 'prefix' is empty
+            "bucket": "copy"        | "prefix": "/"               | field 'prefix': '/' is no folder
+            "bucket": "copy"        | "prefix": "a/../b"          | field 'prefix': 'a/../b' is no folder
+            "bucket": "copy"        | "prefix": "a.versions"      | field 'prefix': 'a.versions' is no folder
+            "bucket": "copy"        | "history": "never"          | field 'history': it must be true or false
+            "bucket": "copy"        | "credentials": "SECRET"     | field 'credentials': it must be aws
+            "bucket": "copy"        | "credentials": "aws"        | field 'credentials' takes the place of the access key
             "offsite"               | "off/site"                  | 'off/site' is not the name of a target
             """)
     void aMistakeIsNamedWithoutTheSecret(String right, String wrong, String message) {

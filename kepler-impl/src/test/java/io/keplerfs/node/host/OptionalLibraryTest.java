@@ -17,6 +17,7 @@ import io.keplerfs.KeplerOptions;
 import io.keplerfs.KeplerProvider;
 import io.keplerfs.node.Gateways;
 import io.keplerfs.node.NodeProvider;
+import io.keplerfs.values.Target;
 import java.io.IOException;
 import java.net.URI;
 import java.net.URL;
@@ -92,6 +93,15 @@ class OptionalLibraryTest {
                 .withMessageContaining("com.squareup.okhttp3:okhttp-jvm");
     }
 
+    @Test
+    void aNodeThatWantsTheCredentialsOfARoleDoesNotStartWithoutTheAwsSdk() {
+        KeplerOptions options = KeplerOptions.inMemory("a", bare.inMemoryNetwork())
+                .targets(List.of(Target.s3WithAwsCredentials("offsite", "http://127.0.0.1:1")))
+                .build();
+
+        assertThatThrownBy(() -> bare.start(options)).hasMessageContainingAll("offsite", "software.amazon.awssdk:auth");
+    }
+
     private static KeplerNode start(int httpPort) throws IOException {
         return bare.start(KeplerOptions.inMemory("bare", bare.inMemoryNetwork())
                 .httpPort(httpPort)
@@ -117,7 +127,14 @@ class OptionalLibraryTest {
 
         @Override
         protected Class<?> loadClass(String name, boolean resolve) throws ClassNotFoundException {
-            if (Stream.of("io.netty.", "okhttp3.", "okio.", "kotlin.", "io.micrometer.", "org.springframework.")
+            if (Stream.of(
+                            "io.netty.",
+                            "okhttp3.",
+                            "okio.",
+                            "kotlin.",
+                            "io.micrometer.",
+                            "org.springframework.",
+                            "software.amazon.")
                     .anyMatch(name::startsWith)) {
                 throw new ClassNotFoundException(name);
             }
