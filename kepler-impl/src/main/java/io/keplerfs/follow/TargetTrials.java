@@ -110,7 +110,7 @@ public final class TargetTrials implements MirrorAdmin.Trials, AutoCloseable {
 
     private static FollowerProblem problemOf(Throwable failure) {
         return new FollowerProblem(
-                MirrorTrial.isRefusal(failure) ? State.STOPPED : State.RETRYING,
+                MirrorTrial.Refusal.in(failure).isPresent() ? State.STOPPED : State.RETRYING,
                 Objects.toString(failure.getMessage(), failure.toString()));
     }
 

@@ -31,7 +31,7 @@ import org.slf4j.LoggerFactory;
  *
  * <pre>
  * the cluster                  its target                         the node
- * has files or its mirrors     is not asked                       serves at once
+ * has files or its mirrors     is tried by a new instance         serves, unless the target refuses the backup
  * has begun to restore         is asked by the holder of a lease  waits, and continues if that holder dies
  * is empty                     holds its own backup               adopts and restores it, once its lease has ended
  * is empty                     is empty too                       serves, unless discovery remembers files
@@ -58,6 +58,9 @@ public final class BackupSetup {
 
         /** Lets the node serve calls. The record is empty if the cluster has never restored. */
         void open(Optional<RestoreRecord> restore);
+
+        /** False if an earlier run on this disk has served calls with the same settings of the target. */
+        boolean isNewToTarget();
 
         /** Whether the node has left the cluster for which the setup began. Its findings then count no more. */
         boolean hasLeftCluster();
@@ -143,6 +146,9 @@ public final class BackupSetup {
     private boolean tryToOpen(boolean hasServed) throws IOException {
         Stage stage = hasServed ? new Stage(RestoreRecord.read(cluster), true) : stage();
         if (stage.isOpen) {
+            if (plan.backup().isPresent() && host.isNewToTarget()) {
+                new TargetAdmission(plan, environment, plan.backup().get()).require();
+            }
             learnState();
             host.open(stage.restore);
             return true;

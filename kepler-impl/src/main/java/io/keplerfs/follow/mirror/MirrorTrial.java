@@ -41,7 +41,7 @@ public final class MirrorTrial {
      * @return empty if the site takes one
      * @throws IOException if the site is down or full, and so has not told
      */
-    public static Optional<String> refusal(Site site, Target target, MirrorOptions options) throws IOException {
+    public static Optional<Refusal> refusal(Site site, Target target, MirrorOptions options) throws IOException {
         try {
             site.tryWriting();
             // A mirror also needs the permission to list.
@@ -50,19 +50,27 @@ public final class MirrorTrial {
             requireOwnFolder(site, target);
             return Optional.empty();
         } catch (IOException failure) {
-            if (!isRefusal(failure)) {
-                throw failure;
-            }
-            return Optional.of(String.valueOf(failure.getMessage()));
+            return Optional.of(Refusal.in(failure).orElseThrow(() -> failure));
         }
     }
 
-    /** Whether this failure of a trial does not pass without an operator, as an outage may. */
-    public static boolean isRefusal(Throwable failure) {
-        return failure instanceof OperatorNeededException
-                || failure instanceof ForbiddenException
-                || failure instanceof NotFoundException
-                || failure instanceof InvalidRequestException;
+    /**
+     * An answer of a site that does not change without an operator, as an outage may.
+     *
+     * @param reason says what to do
+     */
+    public record Refusal(String reason, boolean lacksBucket) {
+        /** Empty if this failure of a trial is an outage. */
+        public static Optional<Refusal> in(Throwable failure) {
+            boolean isRefusal = failure instanceof OperatorNeededException
+                    || failure instanceof ForbiddenException
+                    || failure instanceof NotFoundException
+                    || failure instanceof InvalidRequestException;
+            return isRefusal
+                    ? Optional.of(
+                            new Refusal(String.valueOf(failure.getMessage()), failure instanceof NotFoundException))
+                    : Optional.empty();
+        }
     }
 
     /** The mirror of the outer backup would take the objects of this one for copies of deleted files. */

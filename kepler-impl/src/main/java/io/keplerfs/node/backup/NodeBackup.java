@@ -27,6 +27,9 @@ public final class NodeBackup {
     /** This setting is true once the node has served its present cluster. It may then serve local calls after a restart without a majority. */
     private static final String HAS_SERVED = "backup/served";
 
+    /** This setting has a hash of the target with which the node has served. Without it, any target counts as that one. */
+    private static final String SERVED_TARGET = "backup/target";
+
     private static final String UNDECIDED = "this node has yet to learn whether its cluster must restore the backup";
 
     private static final Logger log = LoggerFactory.getLogger(NodeBackup.class);
@@ -54,6 +57,7 @@ public final class NodeBackup {
     private final Store store;
     private final RestoreTurn turn;
     private final CallGate gate;
+    private final Optional<String> servedTarget;
     private volatile Optional<RestoreRecord> restore = Optional.empty();
     private final OwnCluster facts;
     private final BackupKeeper keeper;
@@ -86,9 +90,11 @@ public final class NodeBackup {
                         .filter(value -> Boolean.parseBoolean(new String(value, UTF_8)))
                         .isPresent())
                 .join();
-        this.isSetUp = hasServed;
         this.stay = new Stay(hasServed, new CompletableFuture<>());
-        this.gate = new CallGate(hasServed ? Optional.empty() : Optional.of(UNDECIDED));
+        this.servedTarget = store.read(tables -> tables.setting(SERVED_TARGET).map(value -> new String(value, UTF_8)))
+                .join();
+        this.isSetUp = hasServed && !hasOtherTarget();
+        this.gate = new CallGate(isSetUp ? Optional.empty() : Optional.of(UNDECIDED));
         this.facts = new ClusterFacts(turn.self(), turn.members(), turn.views()) {
             @Override
             public boolean isOpen() {
@@ -200,10 +206,15 @@ public final class NodeBackup {
                                     isSetUp = true;
                                     setGate();
                                     keeper.wake();
-                                    if (!own.hasServed) {
+                                    if (!own.hasServed || !servedTarget.equals(Optional.of(hashOfTarget()))) {
                                         rememberServing(true);
                                     }
                                 });
+                            }
+
+                            @Override
+                            public boolean isNewToTarget() {
+                                return !own.hasServed || hasOtherTarget();
                             }
 
                             @Override
@@ -257,6 +268,15 @@ public final class NodeBackup {
         }
     }
 
+    private boolean hasOtherTarget() {
+        return servedTarget.filter(hash -> !hash.equals(hashOfTarget())).isPresent();
+    }
+
+    /** The hash of texts is the same in every run, and its 32 bits do not give the access key away. */
+    private String hashOfTarget() {
+        return Integer.toString(plan.backup().hashCode());
+    }
+
     private synchronized Stay currentStay() {
         return stay;
     }
@@ -271,6 +291,7 @@ public final class NodeBackup {
     private void rememberServing(boolean hasServed) {
         var unused = store.write(tables -> {
                     tables.putSetting(HAS_SERVED, String.valueOf(hasServed).getBytes(UTF_8));
+                    tables.putSetting(SERVED_TARGET, hashOfTarget().getBytes(UTF_8));
                     return true;
                 })
                 .exceptionally(failure -> {

@@ -45,8 +45,9 @@ class AwsCredentialsTest {
                 TargetsFile.merge(Optional.of(Path.of(arguments[0])), List.of()).get("offsite");
         try (TargetLink link = new TargetLink(target, new UnpausedClock(), Thread::new, new Random(1))) {
             Site site = new S3Site(link, "copy");
-            System.out.println(
-                    MirrorTrial.refusal(site, target, MirrorOptions.defaults()).orElse("the target takes the backup"));
+            System.out.println(MirrorTrial.refusal(site, target, MirrorOptions.defaults())
+                    .map(MirrorTrial.Refusal::reason)
+                    .orElse("the target takes the backup"));
         }
     }
 

@@ -307,6 +307,7 @@ class S3BackupTest {
         start(Cloud.GOOGLE);
         upload(release);
         node.close();
+        server.requests.clear();
 
         node = KeplerNode.start(options()
                 .clusterSecret("correct horse battery staple")
@@ -327,6 +328,10 @@ class S3BackupTest {
                         .anyMatch(mirror -> mirror.lag().isPresent()));
         put("later");
         assertThat(restore(RestoreOptions.defaults()).counts()).isEqualTo(Map.of(RESTORED, 110L));
+        assertThat(server.requests)
+                .as("copies that were sent again")
+                .noneMatch(request ->
+                        request.method().equals("PUT") && request.name().endsWith(".txt"));
     }
 
     private void upload(String release) throws Exception {

@@ -37,7 +37,8 @@ class TargetRefusalTest {
     private static Optional<String> refusalOf(Target target) throws IOException {
         try (TargetLink link = linkTo(target)) {
             return MirrorTrial.refusal(
-                    new S3Site(link, target.bucket().orElse("copy")), target, MirrorOptions.defaults());
+                            new S3Site(link, target.bucket().orElse("copy")), target, MirrorOptions.defaults())
+                    .map(MirrorTrial.Refusal::reason);
         }
     }
 
@@ -74,6 +75,40 @@ class TargetRefusalTest {
             assertThat(refusalOf(target).orElseThrow()).contains("refuses the access key");
         }
         assertThatThrownBy(() -> refusalOf(target)).isInstanceOf(UnavailableException.class);
+    }
+
+    @Test
+    void aDiskThatHasServedWaitsForARefusingTargetOnlyIfItsSettingsHaveChanged(@TempDir Path disk) throws Exception {
+        try (ProviderMock server = new ProviderMock(Cloud.GOOGLE)) {
+            Target target = Target.s3("offsite", server.url(), "id", "secret").withBucket("copy");
+            try (KeplerNode first = startOn(disk, target)) {
+                assertThat(first.awaitReady(Duration.ofMinutes(1))).isTrue();
+                first.cluster().bucket("docs").put("a", new byte[1]);
+            }
+            server.denies = request -> true;
+
+            try (KeplerNode restarted = startOn(disk, target)) {
+                assertThat(restarted.awaitReady(Duration.ofMinutes(1))).isTrue();
+            }
+            try (KeplerNode changed = startOn(disk, target.withPrefix("shop"))) {
+                await().atMost(Duration.ofMinutes(1))
+                        .until(() -> changed.health().reason().contains("refuses the backup"));
+                assertThat(changed.awaitReady(Duration.ofMillis(1))).isFalse();
+            }
+        }
+    }
+
+    private static KeplerNode startOn(Path disk, Target target) throws IOException {
+        return KeplerNode.start(KeplerOptions.builder()
+                .label("one")
+                .dataDirectory(disk)
+                .gossipPort(0)
+                .transferPort(0)
+                .clusterSecret("correct horse battery staple")
+                .buckets(List.of("docs"))
+                .targets(List.of(target))
+                .backup("offsite")
+                .build());
     }
 
     @Test
