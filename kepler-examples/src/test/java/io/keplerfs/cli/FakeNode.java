@@ -124,11 +124,6 @@ public final class FakeNode implements KeplerNode, NodeAdmin {
     }
 
     @Override
-    public void adoptBackup() {
-        throw new UnsupportedOperationException();
-    }
-
-    @Override
     public Optional<String> rolloutObstacle() {
         return Optional.empty();
     }
