@@ -73,6 +73,7 @@ class ClusterBackupIT {
         ReleasedJar.last().install(nodes.a());
         nodes.startAll();
         try (KeplerCluster cluster = nodes.a().connect()) {
+            awaitFirstStart(cluster);
             fill(cluster, List.of("photos"));
         }
         nodes.a().terminate();
@@ -124,6 +125,7 @@ class ClusterBackupIT {
         nodes.startAll();
         Map<String, String> files;
         try (KeplerCluster cluster = nodes.a().connect()) {
+            awaitFirstStart(cluster);
             cluster.createBucket("invoices", BucketSettings.DEFAULTS.withVersioning(BucketSettings.Versioning.ON));
             cluster.createBucket("kepler-trash.photos");
             fill(cluster, BUCKETS);
@@ -135,10 +137,13 @@ class ClusterBackupIT {
         return files;
     }
 
-    private static void fill(KeplerCluster cluster, List<String> buckets) throws IOException {
+    private static void awaitFirstStart(KeplerCluster cluster) {
         await().atMost(Daemons.PATIENCE)
                 .ignoreExceptions()
                 .until(() -> !cluster.bucket("photos").exists("a"));
+    }
+
+    private static void fill(KeplerCluster cluster, List<String> buckets) throws IOException {
         for (String bucket : buckets) {
             for (String key : KEYS) {
                 cluster.bucket(bucket).put(key, (bucket + key).getBytes(UTF_8));

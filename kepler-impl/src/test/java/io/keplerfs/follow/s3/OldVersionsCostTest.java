@@ -14,6 +14,7 @@ import io.keplerfs.follow.targets.TargetLink;
 import io.keplerfs.values.Target;
 import java.io.IOException;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -123,6 +124,23 @@ class OldVersionsCostTest {
         }
 
         assertThat(server.requests).last().asString().contains(parameter);
+    }
+
+    @Test
+    void aServerThatDatesObjectsOnlyInListingsCostsOneMoreRequest() throws IOException {
+        server.add("shop/.kepler/cluster", false);
+
+        try (TargetLink link = link()) {
+            assertThat(new S3Site(link, "copy")
+                            .read(".kepler/cluster", 1)
+                            .orElseThrow()
+                            .arrivedAt())
+                    .isEqualTo(Instant.EPOCH);
+        }
+
+        assertThat(server.requests)
+                .filteredOn(request -> request.contains("list-type"))
+                .hasSize(1);
     }
 
     private TargetLink link() {
