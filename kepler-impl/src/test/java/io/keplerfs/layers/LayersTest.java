@@ -101,13 +101,11 @@ class LayersTest {
             entry("files.format", "SettingDigests"),
             entry("files.lookup", "SalvagedVersion SalvagedVersionReader"),
             entry(
-                    "follow.backup",
+                    "backup.cluster",
                     "BackupEnvironment BackupKeeper BackupPlan BackupSetup Lineage OwnCluster RestoreRecord"),
-            entry("follow.feed", "AwaitedWrites SystemBucket"),
-            entry("follow.mirror", "SourceNode"),
-            entry("follow.config", "ClusterConfig SavedConfig"),
-            entry("follow.imports", "ImportRun"),
-            entry("follow.targets", "FollowClock TargetLink TargetsFile"),
+            entry("backup.site", "SourceNode"),
+            entry("backup.config", "ClusterConfig SavedConfig"),
+            entry("backup.imports", "ImportRun"),
             entry("gateway.http.call", "GatewayAccess GatewayOptions HealthCheck"),
             entry(
                     "gateway.web.message",
@@ -115,7 +113,7 @@ class LayersTest {
                             + " Problem RefusedRequestException Reply RequestText RequestValidator Sender TrustedProxies"),
             entry("node.host", "OptionalLibrary"));
 
-    private static final int MOST_TOP_PACKAGES = 12;
+    private static final int MOST_TOP_PACKAGES = 13;
     private static final int MOST_CLASSES_IN_A_PACKAGE = 40;
 
     private static Map<String, List<String>> layers() {
@@ -156,10 +154,16 @@ class LayersTest {
                 "files", with(owned, "cluster.replication", "cluster.repair", "access", "restore", "base.encryption"));
         layers.put("client", with(base, "nio", "base.net", "access", "json"));
         // Of the registers, it only reads the time in a cursor. Of the encryption, it only knows the formats.
+        layers.put("follow.targets", with(base, "base.net", "json", "base.encryption"));
+        layers.put("follow.feed", with(base, "follow.targets", "json", "lock", "restore", "cluster.register"));
+        layers.put("follow.webhook", with(base, "follow.targets", "follow.feed", "json", "restore"));
         layers.put(
-                "follow",
+                "backup",
                 with(
                         base,
+                        "follow.targets",
+                        "follow.feed",
+                        "follow.webhook",
                         "base.net",
                         "json",
                         "client",

@@ -8,7 +8,7 @@ import io.keplerfs.BucketSettings;
 import io.keplerfs.KeplerCluster;
 import io.keplerfs.admin.MirrorCopy;
 import io.keplerfs.admin.MirrorOptions;
-import io.keplerfs.follow.s3.LoopbackS3Server;
+import io.keplerfs.backup.s3.LoopbackS3Server;
 import io.keplerfs.values.Target;
 import java.io.IOException;
 import java.nio.file.Files;

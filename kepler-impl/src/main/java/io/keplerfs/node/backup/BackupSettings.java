@@ -2,8 +2,8 @@ package io.keplerfs.node.backup;
 
 import io.keplerfs.KeplerOptions;
 import io.keplerfs.SeedProvider;
-import io.keplerfs.follow.MirrorAdmin;
-import io.keplerfs.follow.backup.BackupPlan;
+import io.keplerfs.backup.MirrorAdmin;
+import io.keplerfs.backup.cluster.BackupPlan;
 import io.keplerfs.spi.Keyring;
 import io.keplerfs.values.Disks;
 import io.keplerfs.values.Target;

@@ -1,8 +1,8 @@
 package io.keplerfs.node.backup;
 
+import io.keplerfs.backup.cluster.OwnCluster;
 import io.keplerfs.cluster.view.Ownership;
 import io.keplerfs.cluster.view.Views;
-import io.keplerfs.follow.backup.OwnCluster;
 import io.keplerfs.spi.MemberInfo;
 import io.keplerfs.text.HostText;
 import io.keplerfs.values.MemberState;

@@ -2,11 +2,11 @@ package io.keplerfs.node.backup;
 
 import com.google.common.collect.Maps;
 import io.keplerfs.NodeHealth;
+import io.keplerfs.backup.cluster.BackupKeeper;
 import io.keplerfs.base.async.Loop;
 import io.keplerfs.files.EmbeddedCluster;
 import io.keplerfs.files.context.ApplicationCalls;
 import io.keplerfs.files.context.NodeContext;
-import io.keplerfs.follow.backup.BackupKeeper;
 import io.keplerfs.follow.feed.AwaitedWrites;
 import io.keplerfs.follow.feed.AwaitedWrites.Answer;
 import io.keplerfs.follow.feed.AwaitedWrites.Status;

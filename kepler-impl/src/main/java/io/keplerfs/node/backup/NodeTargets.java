@@ -1,9 +1,9 @@
 package io.keplerfs.node.backup;
 
+import io.keplerfs.backup.MirrorAdmin;
+import io.keplerfs.backup.cluster.BackupPlan;
 import io.keplerfs.base.async.Loop;
 import io.keplerfs.files.EmbeddedCluster;
-import io.keplerfs.follow.MirrorAdmin;
-import io.keplerfs.follow.backup.BackupPlan;
 import io.keplerfs.values.Target;
 import java.util.Map;
 import java.util.Optional;

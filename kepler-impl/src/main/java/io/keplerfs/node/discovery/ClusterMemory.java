@@ -1,15 +1,15 @@
 package io.keplerfs.node.discovery;
 
 import com.google.common.util.concurrent.Uninterruptibles;
+import io.keplerfs.backup.cluster.BackupKeeper;
+import io.keplerfs.backup.cluster.Lineage;
+import io.keplerfs.backup.cluster.OwnCluster;
 import io.keplerfs.base.async.Loop;
 import io.keplerfs.base.net.SeedHistory;
 import io.keplerfs.base.notes.ReservedNotes;
 import io.keplerfs.cluster.repair.context.RegisterPage;
 import io.keplerfs.cluster.view.ClusterFounding;
 import io.keplerfs.cluster.view.Views;
-import io.keplerfs.follow.backup.BackupKeeper;
-import io.keplerfs.follow.backup.Lineage;
-import io.keplerfs.follow.backup.OwnCluster;
 import io.keplerfs.inner.UploadPath;
 import io.keplerfs.node.backup.NodeBackup;
 import io.keplerfs.spi.RegisterKey;

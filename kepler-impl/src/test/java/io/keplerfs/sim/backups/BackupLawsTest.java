@@ -6,7 +6,7 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 import com.google.common.base.Enums;
 import com.google.common.base.Throwables;
 import com.google.common.collect.Lists;
-import io.keplerfs.follow.s3.LoopbackS3Server;
+import io.keplerfs.backup.s3.LoopbackS3Server;
 import io.keplerfs.sim.Patch;
 import io.keplerfs.sim.Seeds;
 import io.keplerfs.sim.plans.Fault;

@@ -2,7 +2,7 @@ package io.keplerfs.sim.backups;
 
 import io.keplerfs.ForbiddenException;
 import io.keplerfs.Notes;
-import io.keplerfs.follow.mirror.Site;
+import io.keplerfs.backup.site.Site;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;

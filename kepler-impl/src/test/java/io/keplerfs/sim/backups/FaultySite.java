@@ -1,7 +1,7 @@
 package io.keplerfs.sim.backups;
 
-import io.keplerfs.follow.mirror.Origin;
-import io.keplerfs.follow.mirror.Site;
+import io.keplerfs.backup.site.Origin;
+import io.keplerfs.backup.site.Site;
 import io.keplerfs.work.Retry;
 import java.io.IOException;
 import java.time.Instant;

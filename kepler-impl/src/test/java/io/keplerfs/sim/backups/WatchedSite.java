@@ -1,6 +1,6 @@
 package io.keplerfs.sim.backups;
 
-import io.keplerfs.follow.mirror.Site;
+import io.keplerfs.backup.site.Site;
 import java.io.IOException;
 import java.io.InputStream;
 import java.lang.reflect.InvocationTargetException;

@@ -6,12 +6,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.keplerfs.Bucket;
 import io.keplerfs.KeplerCluster;
 import io.keplerfs.admin.MirrorOptions;
+import io.keplerfs.backup.mirror.KeplerSite;
+import io.keplerfs.backup.mirror.MirrorDelivery;
+import io.keplerfs.backup.site.SourceNode;
 import io.keplerfs.base.notes.FollowRule;
 import io.keplerfs.follow.feed.FollowerState;
 import io.keplerfs.follow.feed.SystemBucket;
-import io.keplerfs.follow.mirror.KeplerSite;
-import io.keplerfs.follow.mirror.MirrorDelivery;
-import io.keplerfs.follow.mirror.SourceNode;
 import io.keplerfs.sim.whole.ClustersApart;
 import io.keplerfs.sim.whole.SimFollowers;
 import io.keplerfs.sim.whole.SimThreads;
@@ -152,7 +152,7 @@ class VirtualTimeLimitsTest {
     }
 
     private static Duration ttlOfRealNodes() throws ReflectiveOperationException {
-        Field ttl = Class.forName("io.keplerfs.follow.TargetFollower").getDeclaredField("TTL");
+        Field ttl = Class.forName("io.keplerfs.backup.TargetFollower").getDeclaredField("TTL");
         ttl.setAccessible(true);
         return (Duration) ttl.get(null);
     }

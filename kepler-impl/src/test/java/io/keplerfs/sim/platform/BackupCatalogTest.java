@@ -9,7 +9,7 @@ import io.keplerfs.admin.AccessKeyOptions;
 import io.keplerfs.admin.AccessKeys;
 import io.keplerfs.admin.MirrorOptions;
 import io.keplerfs.admin.Quota;
-import io.keplerfs.follow.mirror.SiteKeys;
+import io.keplerfs.backup.site.SiteKeys;
 import io.keplerfs.sim.platform.InstanceBackup.Settings;
 import io.keplerfs.sim.platform.PlatformPlan.Step;
 import io.keplerfs.sim.whole.World;

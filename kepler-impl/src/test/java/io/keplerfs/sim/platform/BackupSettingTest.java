@@ -9,7 +9,7 @@ import io.keplerfs.FileInfo;
 import io.keplerfs.NotFoundException;
 import io.keplerfs.PutOptions;
 import io.keplerfs.UnavailableException;
-import io.keplerfs.follow.mirror.SiteKeys;
+import io.keplerfs.backup.site.SiteKeys;
 import io.keplerfs.sim.Seeds;
 import io.keplerfs.sim.platform.InstanceBackup.Settings;
 import io.keplerfs.sim.platform.PlatformPlan.Step;

@@ -24,7 +24,7 @@ import io.keplerfs.PutOptions;
 import io.keplerfs.UnavailableException;
 import io.keplerfs.Waiting;
 import io.keplerfs.admin.MirrorCopy;
-import io.keplerfs.follow.mirror.FileBackup;
+import io.keplerfs.backup.restore.FileBackup;
 import io.keplerfs.nio.Intercepted.Killed;
 import io.keplerfs.nio.protocol.FileNotes;
 import io.keplerfs.sim.EarlyExpiry;

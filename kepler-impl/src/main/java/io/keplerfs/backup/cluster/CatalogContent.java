@@ -1,0 +1,82 @@
+package io.keplerfs.backup.cluster;
+
+import com.google.common.hash.Hasher;
+import com.google.common.hash.Hashing;
+import io.keplerfs.BucketInfo;
+import io.keplerfs.KeplerException;
+import io.keplerfs.Waiting;
+import io.keplerfs.admin.AccessKeys;
+import io.keplerfs.admin.MirrorOptions;
+import io.keplerfs.admin.Quota;
+import io.keplerfs.backup.config.ClusterConfig;
+import io.keplerfs.backup.config.ClusterConfig.BucketConfig;
+import io.keplerfs.backup.config.ClusterConfig.Follower;
+import io.keplerfs.backup.config.ConfigJson;
+import io.keplerfs.backup.config.SealedKeys;
+import io.keplerfs.base.notes.FollowRule;
+import io.keplerfs.base.notes.ReservedNotes;
+import io.keplerfs.restore.RestorePlan;
+import io.keplerfs.values.Target;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.stream.Stream;
+
+/**
+ * What the catalog should say at one moment.
+ *
+ * @param buckets those that the backup covers, by name. Each has a running mirror among its followers, as after a restore
+ * @param whole the same buckets with all their notes
+ */
+record CatalogContent(
+        Map<String, BucketConfig> buckets,
+        Map<String, BucketInfo> whole,
+        List<AccessKeys.Created> keys,
+        List<String> ownerTags) {
+
+    static CatalogContent read(BackupPlan plan, Target target, BackupEnvironment environment) throws KeplerException {
+        Map<String, BucketConfig> buckets = new TreeMap<>();
+        Map<String, BucketInfo> whole = new TreeMap<>();
+        for (Map.Entry<String, Quota> listed :
+                Waiting.forResult(environment.quotas().get()).entrySet()) {
+            Optional<BucketInfo> found = target.allows(listed.getKey())
+                    ? environment.find(listed.getKey()).filter(info -> !ReservedNotes.isSystem(info))
+                    : Optional.empty();
+            found.ifPresent(info -> {
+                whole.put(info.name(), info);
+                buckets.put(info.name(), configOf(info, listed.getValue(), target));
+            });
+        }
+        return new CatalogContent(buckets, whole, ClusterConfig.keysOf(environment.cluster()), plan.ownerTags());
+    }
+
+    private static BucketConfig configOf(BucketInfo info, Quota quota, Target target) {
+        FollowRule mirror = FollowRule.in(info.settings(), target.name())
+                .orElseGet(() -> FollowRule.mirror(target.name(), 0, MirrorOptions.defaults()))
+                .resume();
+        List<Follower> followers = Stream.concat(
+                        Stream.of(mirror),
+                        FollowRule.allIn(info.settings()).stream()
+                                .filter(rule -> !rule.target().equals(target.name())))
+                .map(Follower::of)
+                .toList();
+        return new BucketConfig(
+                new BucketInfo(info.name(), info.createdAt(), RestorePlan.portable(info.settings())), quota, followers);
+    }
+
+    boolean lacksAMirrorTo(Target target) {
+        return whole.values().stream()
+                .anyMatch(info -> FollowRule.in(info.settings(), target.name()).isEmpty());
+    }
+
+    /** Lets a node see that the catalog is up to date without a request to the target. */
+    String digest() {
+        Hasher hash = Hashing.sha256().newHasher();
+        buckets.values().forEach(bucket -> hash.putBytes(ConfigJson.BUCKET.bytes(bucket)));
+        return hash.putUnencodedChars(SealedKeys.textOf(keys))
+                .putUnencodedChars(ownerTags.toString())
+                .hash()
+                .toString();
+    }
+}

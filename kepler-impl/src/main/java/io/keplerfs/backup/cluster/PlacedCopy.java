@@ -1,0 +1,245 @@
+package io.keplerfs.backup.cluster;
+
+import io.keplerfs.BucketInfo;
+import io.keplerfs.BucketSettings;
+import io.keplerfs.KeplerCluster;
+import io.keplerfs.PreconditionFailedException;
+import io.keplerfs.admin.BackupProgress;
+import io.keplerfs.admin.MirrorCopy;
+import io.keplerfs.backup.cluster.BackupHome.Seen;
+import io.keplerfs.backup.config.ClusterConfig;
+import io.keplerfs.backup.site.SitePlace;
+import io.keplerfs.backup.site.StoredPlace;
+import io.keplerfs.follow.targets.TargetDownException;
+import io.keplerfs.follow.targets.TargetLink;
+import io.keplerfs.restore.InnerCopy;
+import io.keplerfs.work.Retry;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.UUID;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Consumer;
+import java.util.function.UnaryOperator;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The copy of a bucket as an operator's command sees it. The first call asks the catalog for the place of the bucket. An adoption waits for
+ * the lease, and makes this cluster the owner in the catalog.
+ */
+public final class PlacedCopy implements InnerCopy {
+    private static final Duration LOOK_EVERY = Duration.ofSeconds(2);
+
+    /** Opens the copies at a place. */
+    public interface Opener {
+        InnerCopy open(SitePlace place) throws IOException;
+    }
+
+    private final Search search;
+    private final UnaryOperator<InnerCopy> options;
+
+    private PlacedCopy(Search search, UnaryOperator<InnerCopy> options) {
+        this.search = search;
+        this.options = options;
+    }
+
+    /**
+     * Sends no request yet. The result closes the link.
+     *
+     * @param neighbours other buckets of the same cluster. The namesake of one has the catalog, if the target names no bucket
+     */
+    public static InnerCopy of(
+            KeplerCluster cluster,
+            String bucket,
+            List<String> neighbours,
+            TargetLink link,
+            BackupEnvironment.SiteOpener sites,
+            Opener copies) {
+        return new PlacedCopy(
+                new Search(cluster, bucket, neighbours, link, sites, copies, new AtomicReference<>()),
+                UnaryOperator.identity());
+    }
+
+    /** @param home empty if the target has no catalog */
+    private record Place(Optional<BackupHome> home, SitePlace place, InnerCopy copy) {}
+
+    private record Search(
+            KeplerCluster cluster,
+            String bucket,
+            List<String> neighbours,
+            TargetLink link,
+            BackupEnvironment.SiteOpener sites,
+            Opener copies,
+            AtomicReference<@Nullable Place> found) {
+
+        synchronized Place place() throws IOException {
+            Place known = found.get();
+            if (known == null) {
+                Optional<Seen> seen = asThrown(this::findCatalog);
+                SitePlace place =
+                        seen.isPresent() ? asThrown(() -> placeIn(seen.get())) : SitePlace.root(link.target(), bucket);
+                known = new Place(seen.map(Seen::home), place, copies.open(place));
+                found.set(known);
+            }
+            return known;
+        }
+
+        private Optional<Seen> findCatalog() throws IOException {
+            BackupHome namesake = new BackupHome(link, sites, SitePlace.root(link.target(), bucket));
+            if (link.target().bucket().isPresent() || neighbours.isEmpty()) {
+                return namesake.read();
+            }
+            try {
+                if (namesake.claimAt(namesake.root()).isPresent()) {
+                    return namesake.read();
+                }
+            } catch (TargetDownException perhapsMissing) {
+                // The search below reports it, unless a neighbour has the catalog.
+            }
+            List<BackupHome> all = BackupHome.candidates(
+                    link,
+                    sites,
+                    Stream.concat(Stream.of(bucket), neighbours.stream()).toList());
+            try {
+                return BackupHome.find(all);
+            } catch (TargetDownException perhapsOfANeighbour) {
+                return namesake.read();
+            }
+        }
+
+        /** The catalog forgets a deleted bucket, whose copies stay. Any other name means the root, as in a drill. */
+        private SitePlace placeIn(Seen seen) throws IOException {
+            BackupHome home = seen.home();
+            Optional<Catalog.Entry> entry = seen.catalog().find(bucket);
+            return entry.isPresent()
+                    ? home.placeOf(entry.get())
+                    : home.placeOf(
+                            bucket, home.claimAt(home.placeOf(bucket, false)).isEmpty());
+        }
+    }
+
+    /** Commands tell a missing bucket from a refused key or an outage by the type of the failure. */
+    private static <T> T asThrown(Retry.Call<T> call) throws IOException {
+        try {
+            return call.run();
+        } catch (TargetDownException failure) {
+            throw failure.getCause() instanceof IOException original ? original : failure;
+        }
+    }
+
+    private InnerCopy copy() throws IOException {
+        return options.apply(search.place().copy);
+    }
+
+    @Override
+    public InnerCopy withProgress(Consumer<BackupProgress> listener) {
+        Objects.requireNonNull(listener, "listener");
+        return new PlacedCopy(search, copy -> options.apply(copy).withProgress(listener));
+    }
+
+    @Override
+    public InnerCopy withSettings(BucketSettings settings) {
+        return new PlacedCopy(search, copy -> options.apply(copy).withSettings(settings));
+    }
+
+    @Override
+    public Report verify(boolean readBytes, Consumer<Finding> listener) throws IOException {
+        return copy().verify(readBytes, listener);
+    }
+
+    @Override
+    public Restored restoreWithAdvice(RestoreOptions how, Consumer<Finding> listener) throws IOException {
+        return copy().restoreWithAdvice(how, listener);
+    }
+
+    @Override
+    public Restored restoreWithAdvice(RestoreOptions how, Consumer<Finding> listener, Consumer<String> warnings)
+            throws IOException {
+        return copy().restoreWithAdvice(how, listener, warnings);
+    }
+
+    @Override
+    public Report compare(Consumer<Finding> listener) throws IOException {
+        return copy().compare(listener);
+    }
+
+    @Override
+    public Optional<Summary> summary() throws IOException {
+        return copy().summary();
+    }
+
+    @Override
+    public Optional<BucketInfo> owner() throws IOException {
+        return copy().owner();
+    }
+
+    @Override
+    public void checkAdoption(Adoption how, Consumer<Finding> listener, Consumer<Report> compared) throws IOException {
+        copy().checkAdoption(how, listener, compared);
+    }
+
+    @Override
+    public void adopt(boolean force, Consumer<Finding> listener) throws IOException {
+        adopt(force, () -> copy().adopt(force, listener));
+    }
+
+    @Override
+    public void adopt(Adoption how, Consumer<Finding> listener, Consumer<Report> compared) throws IOException {
+        adopt(how == Adoption.FORCED || how == Adoption.UNCOMPARED, () -> copy().adopt(how, listener, compared));
+    }
+
+    private interface OfBucket {
+        void adopt() throws IOException;
+    }
+
+    private void adopt(boolean force, OfBucket bucket) throws IOException {
+        Place found = search.place();
+        if (found.home.isEmpty()) {
+            bucket.adopt();
+            return;
+        }
+        BackupHome home = found.home.get();
+        UUID self = ClusterConfig.idOf(search.cluster);
+        if (!force) {
+            awaitLease(home, self);
+        }
+        new StoredPlace(search.cluster, home.target(), search.bucket).write(found.place);
+        bucket.adopt();
+        Optional<Seen> seen = home.read().filter(now -> !now.catalog().isOwnedBy(self));
+        if (seen.isPresent()) {
+            var unused = home.take(seen.get(), seen.get().catalog().adoptedBy(self));
+        }
+    }
+
+    /** A lease that is renewed meanwhile belongs to a running cluster, and would never end. */
+    private void awaitLease(BackupHome home, UUID self) throws IOException {
+        Optional<BackupHome.Held> first = home.leaseOfAnother(Optional.of(self));
+        first.ifPresent(held -> System.getLogger(MirrorCopy.class.getName())
+                .log(
+                        System.Logger.Level.WARNING,
+                        "the adoption waits, because " + held.lease().describe()));
+        for (Optional<BackupHome.Held> held = first; held.isPresent(); held = home.leaseOfAnother(Optional.of(self))) {
+            if (!held.equals(first)) {
+                throw new PreconditionFailedException(
+                        "the cluster " + held.get().lease().cluster()
+                                + " runs, and renews the lease of this backup. Stop it first."
+                                + " With --force, this cluster takes the backup over, and that one has none");
+            }
+            search.link.clock().pauseCall(LOOK_EVERY);
+        }
+    }
+
+    @Override
+    public void close() {
+        Optional.ofNullable(search.found.get()).ifPresent(place -> place.copy.close());
+        search.link.close();
+    }
+
+    @Override
+    public String toString() {
+        return "MirrorCopy[" + search.bucket + "]";
+    }
+}

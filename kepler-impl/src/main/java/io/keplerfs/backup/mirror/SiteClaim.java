@@ -1,0 +1,73 @@
+package io.keplerfs.backup.mirror;
+
+import io.keplerfs.BucketInfo;
+import io.keplerfs.KeplerCluster;
+import io.keplerfs.backup.site.CopyCheck;
+import io.keplerfs.backup.site.Origin;
+import io.keplerfs.backup.site.Site;
+import io.keplerfs.backup.site.SiteKeys;
+import io.keplerfs.values.Target;
+import java.io.IOException;
+import java.time.Instant;
+import java.util.Collections;
+import java.util.List;
+import java.util.Optional;
+import org.jspecify.annotations.NullMarked;
+
+/** What the catalog of a cluster needs to know of the {@link MirrorClaim} at a site. */
+@NullMarked
+public final class SiteClaim {
+    private final MirrorClaim claim;
+    private final Instant writtenAt;
+
+    private SiteClaim(MirrorClaim claim, Instant writtenAt) {
+        this.claim = claim;
+        this.writtenAt = writtenAt;
+    }
+
+    /** Empty if the site has no claim, or none that this release can read. */
+    public static Optional<SiteClaim> at(Site site) throws IOException {
+        Optional<Site.Entry> entry = site.stat(SiteKeys.CLAIM, Optional.empty());
+        if (entry.isEmpty()) {
+            return Optional.empty();
+        }
+        Instant writtenAt = entry.get().origin().map(Origin::writtenAt).orElse(Instant.EPOCH);
+        return CopyCheck.steadily(site, entry.get(), file -> MirrorClaim.read(site.open(file)))
+                .map(claim -> new SiteClaim(claim, writtenAt));
+    }
+
+    /** The bucket whose copies the site holds. */
+    public BucketInfo bucket() {
+        return new BucketInfo(claim.bucket(), Instant.ofEpochMilli(claim.createdMillis()), claim.settings());
+    }
+
+    public boolean isOf(BucketInfo source) {
+        return claim.isOf(source);
+    }
+
+    /** Whether a holder of one of these secrets has written it. See {@link SourceNode.BackupOwner}. */
+    public boolean hasOneOf(List<String> ownerTags) {
+        return !Collections.disjoint(claim.ownerTags(), ownerTags);
+    }
+
+    /** Whether a mirror of this very cluster has written it, also for a bucket that is gone. */
+    public boolean isWrittenBy(KeplerCluster cluster, Target target) throws IOException {
+        return MirrorRuns.Stored.in(cluster, claim.bucket(), target.name())
+                .read()
+                .has(claim.mark());
+    }
+
+    /** Whether a mirror has ever ended a pass over all files to this site. */
+    public boolean wasComplete() {
+        return claim.coverage().firstCompleteMillis() > 0;
+    }
+
+    public Instant writtenAt() {
+        return writtenAt;
+    }
+
+    /** Names its bucket for an operator. */
+    public String describe() {
+        return claim.owner();
+    }
+}

@@ -1,0 +1,227 @@
+package io.keplerfs.backup.restore;
+
+import io.keplerfs.Bucket;
+import io.keplerfs.BucketInfo;
+import io.keplerfs.BucketSettings;
+import io.keplerfs.CorruptFileException;
+import io.keplerfs.FileInfo;
+import io.keplerfs.FileSnapshot;
+import io.keplerfs.FileVersion;
+import io.keplerfs.GetOptions;
+import io.keplerfs.KeplerCluster;
+import io.keplerfs.ListOptions;
+import io.keplerfs.Notes;
+import io.keplerfs.PreconditionFailedException;
+import io.keplerfs.VersionPage;
+import io.keplerfs.admin.MirrorCopy;
+import io.keplerfs.admin.MirrorCopy.Finding;
+import io.keplerfs.admin.MirrorCopy.Outcome;
+import io.keplerfs.backup.index.IndexFormat;
+import io.keplerfs.backup.mirror.ClaimGuard;
+import io.keplerfs.backup.mirror.KeplerSite;
+import io.keplerfs.backup.mirror.MirrorClaim;
+import io.keplerfs.backup.site.Site;
+import io.keplerfs.backup.site.SiteKeys;
+import io.keplerfs.backup.site.StoredContent;
+import io.keplerfs.base.encryption.CopyNotes;
+import io.keplerfs.base.rules.CopyGrants;
+import io.keplerfs.base.rules.MirrorBookkeeping;
+import io.keplerfs.follow.targets.FollowClock;
+import io.keplerfs.restore.RestoreDestination;
+import io.keplerfs.restore.RestorePlan;
+import io.keplerfs.restore.UserFiles;
+import io.keplerfs.text.S3Notes;
+import java.io.IOException;
+import java.io.InputStream;
+import java.time.Instant;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.ExecutorService;
+import java.util.function.Consumer;
+import java.util.function.IntFunction;
+
+/**
+ * Turns the bucket of a KeplerFS target into an ordinary one. A repetition completes an interrupted call.
+ *
+ * <ol>
+ *   <li>It checks that the copies are complete, and that the cluster can decrypt them.
+ *   <li>It rewrites the claim in the name of this bucket, and waits until the mirror of the first site must have seen that.
+ *   <li>It applies the settings in the claim.
+ *   <li>It takes the origin out of each copy, because an append would keep a checksum that no longer fits.
+ *   <li>It deletes the index, sets the expiry rules and {@link RestorePlan#PROMOTED}, and deletes the claim last.
+ * </ol>
+ */
+public final class MirrorPromotion {
+    private static final int WORKERS = 8;
+
+    private final KeplerCluster cluster;
+    private final Bucket bucket;
+    private final Site site;
+    private final FollowClock clock;
+    private final IntFunction<ExecutorService> workers;
+    private final Consumer<Finding> listener;
+
+    /** @param workers makes a pool of so many workers */
+    public MirrorPromotion(
+            KeplerCluster cluster,
+            String name,
+            FollowClock clock,
+            IntFunction<ExecutorService> workers,
+            Consumer<Finding> listener) {
+        this.cluster = cluster;
+        this.bucket = cluster.bucket(name);
+        this.site = new KeplerSite(cluster, name);
+        this.clock = clock;
+        this.workers = workers;
+        this.listener = listener;
+    }
+
+    /** See {@link MirrorCopy#promote}. */
+    public MirrorCopy.Report run(boolean force) throws IOException {
+        BucketInfo info = cluster.bucketInfo(bucket.name());
+        Optional<Site.Entry> entry = site.stat(SiteKeys.CLAIM, Optional.empty());
+        MirrorClaim claim = lastClaim();
+        Optional<Instant> completeAt;
+        if (claim.createdMillis() != info.createdAt().toEpochMilli()) {
+            requireNoOtherCopiesExposed(claim);
+            completeAt = requireWhole(info, claim, force);
+            new MirrorClaim(
+                            claim.bucket(),
+                            info.createdAt().toEpochMilli(),
+                            claim.settings(),
+                            claim.mark(),
+                            claim.serial() + 1,
+                            claim.forcedEpoch(),
+                            claim.coverage())
+                    .write(site, entry, clock.wall());
+        } else if (entry.isEmpty()) {
+            // An earlier call has finished, and the owner may have changed the settings since.
+            return new MirrorCopy.Report(Map.of(), 0, Optional.empty(), Map.of(), List.of());
+        } else {
+            completeAt = walk(walk -> walk.report(BackupProof.ageOf(site, walk, claim)))
+                    .completeAt();
+        }
+        clock.pauseCall(ClaimGuard.CLAIM_HOLDS);
+        RestoreDestination destination = new RestoreDestination(cluster, bucket.name());
+        RestorePlan plan = destination.plan(
+                new RestorePlan.Backup(
+                        RestorePlan.Tool.MIRROR_RESTORE, claim.bucket(), Optional.of(claim.settings()), false, false),
+                true);
+        // A bucket with another name gets no policy, so it must go on ignoring the grants that the policy overrules.
+        BucketSettings after = destination.change(now -> claim.bucket().equals(bucket.name())
+                ? plan.beforeFiles(now)
+                : CopyGrants.guarded(claim.settings(), plan.beforeFiles(now)));
+        MirrorCopy.Report files = walk(walk -> {
+            walk.eachCopy(site, (key, copy) -> () -> release(key, copy.key()));
+            return walk.report(Optional.empty());
+        });
+        if (files.isClean() || force) {
+            Site.forEach(next -> site.listBelow(IndexFormat.PREFIX, false, next), part -> bucket.delete(part.key()));
+            String time = Long.toString(clock.wall().toEpochMilli());
+            after = destination.change(now -> plan.afterFiles(now).withNote(RestorePlan.PROMOTED, time));
+            bucket.delete(SiteKeys.CLAIM);
+        }
+        return new MirrorCopy.Report(
+                files.counts(), files.bytes(), completeAt, plan.differences(after), plan.applied(after));
+    }
+
+    /** An operator may have deleted the claim by hand. Its last version still has the settings. */
+    private MirrorClaim lastClaim() throws IOException {
+        VersionPage newest = bucket.versions().listPage(ListOptions.prefix(SiteKeys.CLAIM), Optional.empty());
+        for (FileVersion version : newest.versions()) {
+            if (!version.marker() && version.file().key().equals(SiteKeys.CLAIM)) {
+                FileSnapshot file = bucket.versions()
+                        .snapshot(SiteKeys.CLAIM, version.file().version(), GetOptions.defaults());
+                return MirrorClaim.read(StoredContent.of(file))
+                        .orElseThrow(
+                                () -> new CorruptFileException(
+                                        "the file " + SiteKeys.CLAIM + " of " + bucket.name()
+                                                + " is no claim that this release can read. Remove that version to use the one before it"));
+            }
+        }
+        throw new PreconditionFailedException("no mirror has written to " + bucket.name() + ", because it has no file "
+                + SiteKeys.CLAIM + ". Run this at the site that has the copies");
+    }
+
+    /** The policy and the ACL of this bucket would also hold for the copies of other buckets, such as those of its trash. */
+    private void requireNoOtherCopiesExposed(MirrorClaim claim) throws IOException {
+        if (CopyGrants.withoutGrants(claim.bucket(), claim.settings()).equals(claim.settings())) {
+            return;
+        }
+        Site.forEach(next -> site.listBelow(SiteKeys.BUCKETS, false, next), other -> {
+            if (!MirrorBookkeeping.includes(other.key())) {
+                throw new PreconditionFailedException(bucket.name()
+                        + " was not promoted, because its policy or its ACL grants access, and " + SiteKeys.BUCKETS
+                        + " has copies of other buckets. Restore those that you need, and then delete that folder");
+            }
+        });
+    }
+
+    /** Returns the time up to which the copies have all changes. */
+    private Optional<Instant> requireWhole(BucketInfo info, MirrorClaim claim, boolean force) throws IOException {
+        MirrorCopy.Report report = walk(walk -> {
+            try (BackupProof proof = new BackupProof(site, walk, Optional.empty())) {
+                return new BackupComparison(bucket, info, Optional.of(claim), site, walk, proof).ofCopies();
+            }
+        });
+        if (!report.isClean() && !force) {
+            throw new PreconditionFailedException(
+                    bucket.name()
+                            + " was not promoted, because copies are missing, outdated, changed or unreadable, or would become public. If they are encrypted, give the nodes the key file of the first site. Delete those that must stay private, because --force would publish them. To continue without the other files, add --force");
+        }
+        return report.completeAt();
+    }
+
+    /** Makes an ordinary file of a copy. */
+    private Optional<Finding> release(String key, String name) throws IOException {
+        Optional<FileSnapshot> copy = StoredContent.find(bucket, name);
+        if (copy.isEmpty()) {
+            return Optional.empty();
+        }
+        FileInfo file = copy.get().info();
+        String remark = "";
+        if (file.notes().pairs().containsKey(CopyNotes.ORIGIN)) {
+            Notes notes = UserFiles.withoutOwnNotes(withoutOrigin(file.notes()));
+            if (key.equals(name) || isNameOfTheMirror(key)) {
+                bucket.versions().replaceNotes(file, notes, false);
+                remark = key.equals(name) ? "" : "mirrors use this key, so the file stays at " + name;
+            } else {
+                try (InputStream bytes = copy.get().stream()) {
+                    StoredContent.write(
+                            bucket,
+                            key,
+                            StoredContent.of(copy.get(), notes).description(),
+                            bytes,
+                            bucket.find(key).map(FileInfo::etag));
+                }
+                site.delete(name, file.etag());
+            }
+        }
+        if (!file.notes().pairs().containsKey(S3Notes.ACL)
+                && CopyNotes.ofOriginal(file.notes()).pairs().containsKey(S3Notes.ACL)) {
+            remark += (remark.isEmpty() ? "" : ". Also, ")
+                    + "its ACL stays private, because the other site may have revoked its grants. Set it again if you need them";
+        }
+        return Optional.of(new Finding(key, Outcome.EQUAL, file.sizeBytes(), remark));
+    }
+
+    private static boolean isNameOfTheMirror(String key) {
+        return key.equals(SiteKeys.CLAIM)
+                || key.startsWith(IndexFormat.PREFIX)
+                || key.startsWith(SiteKeys.ofCopy(SiteKeys.RESERVED));
+    }
+
+    private static Notes withoutOrigin(Notes ofCopy) {
+        Notes notes = CopyNotes.ofOriginal(ofCopy);
+        for (String name : ofCopy.pairs().keySet()) {
+            notes = name.startsWith(CopyNotes.ORIGIN + ".") ? notes.without(name) : notes;
+        }
+        // The mirror was about to replace a copy whose ACL is inactive, so the owner may have revoked it.
+        return ofCopy.pairs().containsKey(S3Notes.ACL) ? notes : notes.without(S3Notes.ACL);
+    }
+
+    private MirrorCopy.Report walk(FileWalk.Plan<MirrorCopy.Report> plan) throws IOException {
+        return FileWalk.execute(clock, workers.apply(WORKERS), WORKERS, listener, plan);
+    }
+}

@@ -1,0 +1,136 @@
+package io.keplerfs.backup.cluster;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
+
+import io.keplerfs.Bucket;
+import io.keplerfs.BucketSettings;
+import io.keplerfs.KeplerNode;
+import io.keplerfs.KeplerOptions;
+import io.keplerfs.admin.ConfigBackup;
+import io.keplerfs.admin.MirrorCopy;
+import io.keplerfs.junit.KeplerTestCluster;
+import io.keplerfs.values.Target;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.FutureTask;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Runs the commands of an operator against the backup that the setting of a real node writes. */
+@Tag("long")
+class BackupByHandTest {
+    private static final Duration PATIENCE = Duration.ofMinutes(1);
+
+    @TempDir
+    Path directory;
+
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void anExportIsAppliedAtThePlacesOfItsBucketsAndTheSettingThenContinues(boolean namesBucket) throws Exception {
+        try (KeplerTestCluster offsite = KeplerTestCluster.startWithS3(1)) {
+            offsite.cluster()
+                    .createBucket("files", BucketSettings.DEFAULTS.withVersioning(BucketSettings.Versioning.ON));
+            Target plain = Target.s3(
+                    "offsite",
+                    offsite.s3().endpoint().toString(),
+                    offsite.s3().keyId(),
+                    offsite.s3().secret());
+            Target target = namesBucket ? plain.withBucket("files") : plain;
+            ConfigBackup export;
+            try (KeplerNode first = start("first", target, "offsite")) {
+                first.cluster().bucket("files").put("a", new byte[1]);
+                first.cluster().createBucket("exports").put("b", new byte[2]);
+                awaitMirrors(first);
+                export = ConfigBackup.of(first.cluster());
+            }
+
+            try (KeplerNode byHand = start("second", target, KeplerOptions.NO_BACKUP)) {
+                export.apply(
+                        byHand.cluster(), ConfigBackup.ApplyOptions.defaults().withRestore(name -> target), line -> {});
+                assertThat(byHand.cluster().bucket("exports").get("b")).hasSize(2);
+                byHand.cluster().bucket("exports").put("c", new byte[3]);
+                await().atMost(PATIENCE)
+                        .until(() -> offsite.cluster().bucket("files").exists(".kepler/buckets/exports/c"));
+                awaitMirrors(byHand);
+            }
+
+            try (KeplerNode third = start("third", target, "offsite")) {
+                assertThat(third.cluster().bucket("files").get("a")).hasSize(1);
+                assertThat(third.cluster().bucket("exports").get("c")).hasSize(3);
+            }
+        }
+    }
+
+    @Test
+    void anAdoptionWaitsForTheLeaseOfARunningClusterUnlessItIsForced() throws Exception {
+        try (KeplerTestCluster offsite = KeplerTestCluster.startWithS3(1)) {
+            offsite.cluster()
+                    .createBucket("copy", BucketSettings.DEFAULTS.withVersioning(BucketSettings.Versioning.ON));
+            Target target = Target.s3(
+                            "offsite",
+                            offsite.s3().endpoint().toString(),
+                            offsite.s3().keyId(),
+                            offsite.s3().secret())
+                    .withBucket("copy");
+            try (KeplerNode production = start("production", target, "offsite");
+                    KeplerNode other = start("other", target, KeplerOptions.NO_BACKUP);
+                    MirrorCopy copy = MirrorCopy.open(other.cluster(), "exports", target)) {
+                production.cluster().createBucket("exports").put("b", new byte[2]);
+                awaitMirrors(production);
+                assertThat(copy.restore(MirrorCopy.RestoreOptions.defaults(), finding -> {})
+                                .isClean())
+                        .isTrue();
+                Bucket copies = offsite.cluster().bucket("copy");
+                String lease = copies.list(".kepler/lease/").iterator().next().key();
+
+                FutureTask<Boolean> adoption = new FutureTask<>(() -> {
+                    copy.adopt(false, finding -> {});
+                    return true;
+                });
+                new Thread(adoption).start();
+                // The renewals of a minute, in a few seconds.
+                await().atMost(PATIENCE).pollInterval(Duration.ofSeconds(1)).until(() -> {
+                    copies.put(lease, copies.get(lease));
+                    return adoption.isDone();
+                });
+                assertThatThrownBy(adoption::get).hasMessageContaining("renews the lease of this backup");
+
+                copy.adopt(true, finding -> {});
+                production.cluster().createBucket("later");
+                await().atMost(PATIENCE)
+                        .until(() -> production
+                                .health()
+                                .reason()
+                                .contains("has restored and adopted the backup of this one"));
+            }
+        }
+    }
+
+    private static void awaitMirrors(KeplerNode node) {
+        await().atMost(PATIENCE)
+                .until(() -> node.cluster().admin().mirrors().list().stream()
+                                .filter(mirror -> mirror.lag().isPresent())
+                                .count()
+                        == 2);
+    }
+
+    private KeplerNode start(String name, Target target, String backup) throws Exception {
+        KeplerNode node = KeplerNode.start(KeplerOptions.builder()
+                .dataDirectory(directory.resolve(name))
+                .gossipPort(0)
+                .transferPort(0)
+                .clusterSecret("5b1d0c9e7f3a48b6a2c4d8e0f1739a6b5c7d2e90")
+                .buckets(List.of("files"))
+                .targets(List.of(target))
+                .backup(backup)
+                .build());
+        assertThat(node.awaitReady(PATIENCE)).as(node.health().reason()).isTrue();
+        return node;
+    }
+}
