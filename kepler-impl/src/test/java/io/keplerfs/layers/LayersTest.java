@@ -154,7 +154,7 @@ class LayersTest {
                 "files", with(owned, "cluster.replication", "cluster.repair", "access", "restore", "base.encryption"));
         layers.put("client", with(base, "nio", "base.net", "access", "json"));
         // Of the registers, it only reads the time in a cursor. Of the encryption, it only knows the formats.
-        layers.put("follow.targets", with(base, "base.net", "json", "base.encryption"));
+        layers.put("follow.targets", with(base, "base.net", "json", "client", "base.encryption"));
         layers.put("follow.feed", with(base, "follow.targets", "json", "lock", "restore", "cluster.register"));
         layers.put("follow.webhook", with(base, "follow.targets", "follow.feed", "json", "restore"));
         layers.put(
