@@ -32,7 +32,7 @@ import java.util.function.Predicate;
  * otherwise                                it is deleted
  * </pre>
  *
- * <p>Only a <i>confirmed</i> order acts: it is committed, of the query of this sweep, and not older than its bucket. Others are reported.
+ * <p>Only a <i>confirmed</i> order acts: it is committed, of the query of this sweep, and its files were not restored by hand. Others are reported.
  *
  * <p>A copy in the trash has the time of its move, which does not tell when its file was written. So no sweep moves a file that a committed
  * order {@linkplain #awaits awaits}, and a later upload cannot get into the trash while the order would take it from there.
@@ -69,7 +69,7 @@ final class Erasure {
         this.claim = claim;
         this.now = now;
         this.isDryRun = isDryRun;
-        this.isRestored = order.isOlderThanItsBucket(settings);
+        this.isRestored = order.hasLostItsTimes(settings);
         this.isConfirmed = order.isCommitted() && order.isOfQuery(settings) && !isRestored;
     }
 

@@ -86,9 +86,16 @@ record ErasureOrder(FileInfo file) {
                 .toEpochMilli());
     }
 
-    /** A restore into a new bucket can give each file a new time, so that the order cannot tell it from a later upload. */
-    boolean isOlderThanItsBucket(SweepSettings settings) throws KeplerException {
-        return !note(BUCKET).equals(creationOfBucket(settings));
+    /**
+     * A restore by hand gives each file a new time, so that the order cannot tell it from a later upload. The restore of an empty cluster
+     * keeps the times, and only that one can make an order older than the trash that it is in.
+     */
+    boolean hasLostItsTimes(SweepSettings settings) throws KeplerException {
+        return !note(BUCKET).equals(creationOfBucket(settings))
+                && !file.modifiedAt()
+                        .isBefore(settings.cluster()
+                                .bucketInfo(settings.path().trash())
+                                .createdAt());
     }
 
     /** Another query may lack a table whose rows the application has kept. */
@@ -125,7 +132,8 @@ record ErasureOrder(FileInfo file) {
                         .put(
                                 file.key(),
                                 content,
-                                PutOptions.ifMatch(file.etag()).withNotes(file.notes()));
+                                PutOptions.ifMatch(file.etag())
+                                        .withNotes(file.notes().with(BUCKET, creationOfBucket(settings))));
             }
         } catch (PreconditionFailedException | NotFoundException changed) {
             // The next pass looks at it again.

@@ -16,6 +16,7 @@ import io.keplerfs.FileInfo;
 import io.keplerfs.FileVersion;
 import io.keplerfs.Hold;
 import io.keplerfs.KeplerCluster;
+import io.keplerfs.KeplerException;
 import io.keplerfs.ListOptions;
 import io.keplerfs.Notes;
 import io.keplerfs.PutOptions;
@@ -32,6 +33,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -609,6 +611,41 @@ class SweepStoriesTest {
         assertThat(secondPass().openErasures()).isZero();
         assertThat(in(files)).containsExactly("other");
         assertThat(in(trash)).isEmpty();
+    }
+
+    @Test
+    void anOrderGoesOnAfterARestoreThatKeepsTheDates() {
+        oldRows("4/photo");
+        name("other");
+        end(call(() -> sweeper.orderErasure("documents/4/")), /* isCommit= */ true);
+        call(() -> restoreWithDates(files));
+        call(() -> restoreWithDates(trash));
+
+        assertThat(call(sweeper::sweep).unconfirmedErasures()).isEmpty();
+
+        assertThat(secondPass().openErasures()).isZero();
+        assertThat(in(files)).containsExactly("other");
+        assertThat(in(trash)).isEmpty();
+    }
+
+    private boolean restoreWithDates(Bucket bucket) throws KeplerException {
+        BucketSettings settings = cluster.bucketInfo(bucket.name()).settings();
+        Map<FileInfo, byte[]> saved = new LinkedHashMap<>();
+        for (FileInfo file : bucket.list("")) {
+            saved.put(file, bucket.get(file.key()));
+            bucket.delete(file.key());
+        }
+        cluster.deleteBucket(bucket.name());
+        world.threads.sleep(ofMinutes(2));
+        cluster.createBucket(bucket.name(), settings);
+        for (Map.Entry<FileInfo, byte[]> copy : saved.entrySet()) {
+            FileInfo file = copy.getKey();
+            bucket.put(
+                    file.key(),
+                    copy.getValue(),
+                    PutOptions.defaults().withNotes(file.notes()).withRestored(file.modifiedAt(), false));
+        }
+        return true;
     }
 
     @Test
