@@ -62,7 +62,9 @@ final class CatalogScenes {
 
     void recreateAndCompare() {
         List<String> before = ask(CatalogScenes::describe);
-        backups.recreate(platform.wanted());
+        List<Instance> old = platform.wanted();
+        backups.stopAll(old);
+        backups.replaceCluster(old.size());
         List<String> after = ask(CatalogScenes::describe);
         if (!after.equals(before)) {
             judge.broken(Law.WHOLE_CLUSTER, "the cluster has had " + before + ", and its restore has " + after);
