@@ -160,8 +160,9 @@ final class CatalogScenes {
                 if (!reason.contains("kepler.restore-from")) {
                     judge.broken("while production is down, staging says: " + reason);
                 }
-                platform.kill(staging);
             }
+            // With the addresses of production, the two may have met.
+            List.of(withSecret, withDatabase).forEach(platform::kill);
         }
         if (run.offsite().requests.stream()
                 .skip(requests)

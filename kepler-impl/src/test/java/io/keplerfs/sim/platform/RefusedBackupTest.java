@@ -2,9 +2,9 @@ package io.keplerfs.sim.platform;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.keplerfs.sim.whole.World;
 import io.keplerfs.BucketSettings;
 import io.keplerfs.BucketSettings.Versioning;
+import io.keplerfs.sim.whole.World;
 import java.time.Duration;
 import java.util.function.Consumer;
 import org.junit.jupiter.api.Tag;
