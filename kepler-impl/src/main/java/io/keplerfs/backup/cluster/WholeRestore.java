@@ -1,13 +1,16 @@
 package io.keplerfs.backup.cluster;
 
+import io.keplerfs.BucketInfo;
 import io.keplerfs.admin.MirrorCopy.Finding;
 import io.keplerfs.backup.restore.SiteCopy;
 import io.keplerfs.backup.restore.SiteCopy.Layer;
 import io.keplerfs.text.Excerpt;
 import java.io.IOException;
+import java.time.Instant;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Locale;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
@@ -48,9 +51,9 @@ record WholeRestore(
         return pass;
     }
 
-    private void requireGivenUp(RestorePass pass) throws IncompleteRestoreException {
+    private void requireGivenUp(RestorePass pass) throws IOException {
         // With the date of the backup in it, a token that stays in the settings gives up nothing at a later restore.
-        String token = pass.token(subject + (isOwn ? " " + pass.completeAt() : ""));
+        String token = pass.token(subject + (isOwn ? " " + dateOf(pass) : ""));
         boolean isGivenUp = tokens.contains(token);
         for (Finding gap : isGivenUp || !lastProblem.contains(token) ? pass.firstGaps() : List.<Finding>of()) {
             log.warn(
@@ -63,6 +66,11 @@ record WholeRestore(
         if (!isGivenUp) {
             throw new IncompleteRestoreException("in " + subject + ", " + pass.describeGaps(), token);
         }
+    }
+
+    /** A backup without an index has no date, so the creation of its bucket tells it from a later one. */
+    private Optional<Instant> dateOf(RestorePass pass) throws IOException {
+        return pass.completeAt().isPresent() ? pass.completeAt() : copy.owner().map(BucketInfo::createdAt);
     }
 
     private RestorePass pass(Set<String> givenUp) throws IOException {
