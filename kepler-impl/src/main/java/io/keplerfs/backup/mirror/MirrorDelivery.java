@@ -30,6 +30,7 @@ import io.keplerfs.values.VersionId;
 import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.time.Duration;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -100,7 +101,11 @@ public final class MirrorDelivery implements Delivery {
         }
     }
 
-    /** What the next delivery takes over after a failure. */
+    /**
+     * What the next delivery takes over after a failure.
+     *
+     * @param unacknowledged the keys for which a writer has waited, and whose delivery has not succeeded since
+     */
     private record Memory(
             KnownNames names,
             IndexUpkeep index,
@@ -108,7 +113,8 @@ public final class MirrorDelivery implements Delivery {
             MirrorRuns.Outage outage,
             Pacing pacing,
             DeliveryTurns turns,
-            AtomicBoolean hasWriters) {}
+            AtomicBoolean hasWriters,
+            Set<String> unacknowledged) {}
 
     /** The delivery closes the site. */
     public MirrorDelivery(
@@ -143,7 +149,11 @@ public final class MirrorDelivery implements Delivery {
                         new MirrorRuns.Outage(link.clock()),
                         new Pacing(link.clock()),
                         new DeliveryTurns(link.clock()),
-                        new AtomicBoolean()));
+                        new AtomicBoolean(),
+                        Collections.newSetFromMap(CacheBuilder.newBuilder()
+                                .maximumSize(MOST_SENT_EARLY)
+                                .<String, Boolean>build()
+                                .asMap())));
         budget = position.budget();
         requireHistory();
         isCaughtUp = position::isCaughtUp;
@@ -200,6 +210,10 @@ public final class MirrorDelivery implements Delivery {
 
     private boolean hasWriters() {
         return Objects.requireNonNull(memory).hasWriters.get();
+    }
+
+    private Set<String> unacknowledged() {
+        return Objects.requireNonNull(memory).unacknowledged;
     }
 
     private void requireHistory() throws IOException {
@@ -299,7 +313,14 @@ public final class MirrorDelivery implements Delivery {
     }
 
     @Override
+    public boolean mayLackAcknowledged(String key) {
+        return !unacknowledged().contains(key);
+    }
+
+    @Override
     public void deliverNow(String key) throws IOException {
+        // The feed may have the turn of this key, and meet the refusal first.
+        unacknowledged().add(key);
         turns().ofKey(key, () -> {
             Sent earlier = sentEarly.remove(key);
             Sent sent = send(new Change(key, VersionId.NONE, false, "", Optional.empty(), false));
@@ -359,15 +380,22 @@ public final class MirrorDelivery implements Delivery {
                     .run(key);
             Optional<IndexLine> line = lineOf(key, result);
             line.ifPresent(this::record);
+            unacknowledged().remove(key);
             return new Sent(transfer.version, line, result.sentBytes());
         } catch (InvalidRequestException | CorruptFileException onlyThisFile) {
-            pacing().forget(key);
-            record(IndexLine.refused(key, stepOfLine(guard.mark().step())));
+            noteRefusal(key);
             throw new KeyRefusedException(String.valueOf(onlyThisFile.getMessage()), onlyThisFile);
         } catch (KeyRefusedException | RuntimeException refused) {
-            pacing().forget(key);
-            record(IndexLine.refused(key, stepOfLine(guard.mark().step())));
+            noteRefusal(key);
             throw refused;
+        }
+    }
+
+    /** If the writer gets a failure, the index keeps the line of the acknowledged state, and a restore brings that one back. */
+    private void noteRefusal(String key) {
+        pacing().forget(key);
+        if (mayLackAcknowledged(key)) {
+            record(IndexLine.refused(key, stepOfLine(guard.mark().step())));
         }
     }
 

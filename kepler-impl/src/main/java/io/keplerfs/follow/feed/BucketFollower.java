@@ -400,7 +400,9 @@ public final class BucketFollower implements AutoCloseable {
             current.deliver(open, setup.crew, permit, state, failed);
             batch = null;
             permit.require();
-            open.afterChanges(state.complete.isPresent(), failed.size() > 0);
+            open.afterChanges(
+                    state.complete.isPresent(),
+                    failed.changes().stream().map(Change::key).anyMatch(open::mayLackAcknowledged));
             if (deliveredResumes > state.caughtUp) {
                 state.caughtUp = deliveredResumes;
                 saveSoon();

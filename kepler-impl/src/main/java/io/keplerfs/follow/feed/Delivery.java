@@ -152,6 +152,11 @@ public interface Delivery extends AutoCloseable {
         throw new IllegalStateException("this delivery admits no writers");
     }
 
+    /** Whether the target may lack an acknowledged state of this key, which it has refused. */
+    default boolean mayLackAcknowledged(String key) {
+        return true;
+    }
+
     /**
      * Compares the next page of source and target. A comparison begins after each pass over all files, and once a week. Its pages take
      * turns with those of the feed.

@@ -2,6 +2,7 @@ package io.keplerfs.sim.platform;
 
 import io.keplerfs.BucketSettings;
 import io.keplerfs.ForbiddenException;
+import io.keplerfs.InvalidRequestException;
 import io.keplerfs.KeplerCluster;
 import io.keplerfs.UnavailableException;
 import io.keplerfs.backup.mirror.KeplerSite;
@@ -64,6 +65,9 @@ final class Offsite {
 
     /** The copies whose writes fail as if the target were down. */
     final Set<String> unwritable = new HashSet<>();
+
+    /** The copies whose writes the target refuses, while it takes all others. */
+    final Set<String> refused = new HashSet<>();
 
     /** The prefix of the target, for the sites that are opened from now on. */
     String prefix = "";
@@ -149,6 +153,8 @@ final class Offsite {
         world.threads.sleep(world.upTo(SLOWEST_MILLIS));
         if (isDown || (request.isWrite() && unwritable.contains(request.key))) {
             throw new UnavailableException("the target takes no connection");
+        } else if (request.isWrite() && refused.contains(request.key)) {
+            throw new InvalidRequestException("the target does not take this object");
         } else if (refusesKey) {
             throw new ForbiddenException("the target does not know the access key");
         } else if (request.fetchesFile() && unreadable.contains(request.key)) {

@@ -174,6 +174,30 @@ class SavedWritesTest {
     }
 
     @Test
+    void aWriteThatTheTargetRefusesLeavesTheAcknowledgedVersionForTheRestore() {
+        withoutTraffic(run -> {
+            done(run, bucket -> bucket.putAsync("replaced", new byte[1]));
+            run.offsite().refused.addAll(List.of("replaced", "new"));
+            for (String key : List.of("replaced", "new")) {
+                assertThat(failureOf(run, bucket -> bucket.putAsync(key, new byte[2])))
+                        .containsInstanceOf(IndeterminateException.class);
+            }
+            run.world.pass(Duration.ofSeconds(30));
+
+            List<Instance> old = run.platform.wanted();
+            run.judge.beginOutage();
+            old.forEach(run.platform::loseMachine);
+            new BackupScenes(run).replaceCluster(old.size());
+
+            Instance reader = any(run);
+            byte[] restored = reader.await(
+                    reader.serve(cluster -> cluster.bucket(World.BUCKET).getAsync("replaced")));
+            assertThat(restored).hasSize(1);
+            assertThat(failureOf(run, bucket -> bucket.getAsync("new"))).containsInstanceOf(NotFoundException.class);
+        });
+    }
+
+    @Test
     void theSourceOfAMoveKeepsItsCopyUntilItsTargetHasOne() {
         withoutTraffic(run -> {
             done(run, bucket -> bucket.putAsync("source", new byte[1]));
