@@ -1,7 +1,9 @@
 package io.keplerfs.backup.s3;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.keplerfs.InvalidRequestException;
 import io.keplerfs.backup.site.Site;
 import io.keplerfs.backup.site.SiteKeys;
 import io.keplerfs.cli.processes.OffsiteServer;
@@ -16,6 +18,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Random;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -58,6 +61,24 @@ class SharedBucketIT {
                     .isBetween(
                             catalog.arrivedAt().minusSeconds(1),
                             catalog.arrivedAt().plus(Duration.ofMinutes(10)));
+        }
+    }
+
+    /** Otherwise one such file would hold up the whole mirror. */
+    @Test
+    void aNameThatIsTooLongForGarageFailsAlone(@TempDir Path home) throws IOException {
+        try (OffsiteServer server = OffsiteServer.start("garage", home);
+                TargetLink link = new TargetLink(
+                        Target.s3("offsite", server.url(), OffsiteServer.KEY_ID, OffsiteServer.SECRET),
+                        new MachineClock(System::currentTimeMillis),
+                        Thread::new,
+                        new Random(1))) {
+            server.createBucket("copy", false);
+            Site site = new S3Site(link, "copy");
+
+            site.overwrite("n".repeat(479), new byte[1]);
+            assertThatThrownBy(() -> site.overwrite("n".repeat(480), new byte[1]))
+                    .isInstanceOf(InvalidRequestException.class);
         }
     }
 

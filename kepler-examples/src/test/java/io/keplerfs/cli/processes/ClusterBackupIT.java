@@ -52,8 +52,9 @@ class ClusterBackupIT {
         Path withPrefix = targets(minio, ", \"prefix\": \"backups/shop\"");
         Path withoutHistory = targets(server("garage"), ", \"history\": false");
 
-        Map<String, String> atMinio = fillAndKill(withPrefix, 3);
-        Map<String, String> atGarage = fillAndKill(withoutHistory, 1);
+        Map<String, String> atMinio = fillAndKill(withPrefix, 3, KEYS);
+        // Garage refuses the longest key, see SharedBucketIT.
+        Map<String, String> atGarage = fillAndKill(withoutHistory, 1, KEYS.subList(0, KEYS.size() - 1));
         Daemon fromMinio = cluster(withPrefix, 1).a().start();
         Daemon fromGarage = cluster(withoutHistory, 1).a().start();
 
@@ -74,7 +75,7 @@ class ClusterBackupIT {
         nodes.startAll();
         try (KeplerCluster cluster = nodes.a().connect()) {
             awaitFirstStart(cluster);
-            fill(cluster, List.of("photos"));
+            fill(cluster, List.of("photos"), KEYS);
         }
         nodes.a().terminate();
         List<String> sent = versionsOfCopies(minio);
@@ -120,7 +121,7 @@ class ClusterBackupIT {
         return nodes;
     }
 
-    private Map<String, String> fillAndKill(Path targets, int size) throws Exception {
+    private Map<String, String> fillAndKill(Path targets, int size, List<String> keys) throws Exception {
         Daemons nodes = cluster(targets, size);
         nodes.startAll();
         Map<String, String> files;
@@ -128,7 +129,7 @@ class ClusterBackupIT {
             awaitFirstStart(cluster);
             cluster.createBucket("invoices", BucketSettings.DEFAULTS.withVersioning(BucketSettings.Versioning.ON));
             cluster.createBucket("kepler-trash.photos");
-            fill(cluster, BUCKETS);
+            fill(cluster, BUCKETS, keys);
             files = filesOf(cluster, BUCKETS);
         }
         for (Daemon node : nodes.all()) {
@@ -143,9 +144,9 @@ class ClusterBackupIT {
                 .until(() -> !cluster.bucket("photos").exists("a"));
     }
 
-    private static void fill(KeplerCluster cluster, List<String> buckets) throws IOException {
+    private static void fill(KeplerCluster cluster, List<String> buckets, List<String> keys) throws IOException {
         for (String bucket : buckets) {
-            for (String key : KEYS) {
+            for (String key : keys) {
                 cluster.bucket(bucket).put(key, (bucket + key).getBytes(UTF_8));
             }
         }

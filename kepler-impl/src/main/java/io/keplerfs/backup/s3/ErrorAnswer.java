@@ -93,7 +93,13 @@ final class ErrorAnswer extends IOException {
     /** Whether the same request may succeed in a moment. */
     boolean isPassing() {
         return !isFull()
+                && !isNameTooLong()
                 && (PASSING.contains(code) || status == 408 || status == 429 || (status >= 500 && status != 501));
+    }
+
+    /** Garage reports a name that its database LMDB cannot hold as an outage. Only the message tells the two apart. */
+    private boolean isNameTooLong() {
+        return document.text("Message").orElse("").contains("MDB_BAD_VALSIZE");
     }
 
     private boolean isFull() {
@@ -175,7 +181,7 @@ final class ErrorAnswer extends IOException {
         } else if (status == 407) {
             return new ForbiddenException(
                     "the proxy of " + site + " refuses the login. Give it in the field 'proxy': " + getMessage(), this);
-        } else if (status == 413 || status == 414 || OF_THE_FILE.contains(code)) {
+        } else if (status == 413 || status == 414 || isNameTooLong() || OF_THE_FILE.contains(code)) {
             return asRefusedFile(site);
         } else if (is("NoSuchBucket")) {
             return new NotFoundException(
