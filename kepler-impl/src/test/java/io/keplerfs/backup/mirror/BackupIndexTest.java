@@ -646,7 +646,8 @@ class BackupIndexTest {
     void anArchivedClaimEndsNoRestore() throws IOException {
         write("a");
         Site site = two.siteWith((method, arguments) -> {
-            if (method.equals("open") && ((Site.Entry) arguments[0]).key().equals(SiteKeys.CLAIM)) {
+            if (method.startsWith("open")
+                    && (arguments[0] instanceof Site.Entry entry ? entry.key() : arguments[0]).equals(SiteKeys.CLAIM)) {
                 throw new InvalidRequestException("the object is archived");
             }
         });
