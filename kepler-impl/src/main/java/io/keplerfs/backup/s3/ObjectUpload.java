@@ -17,6 +17,7 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
@@ -165,7 +166,7 @@ final class ObjectUpload {
     String replace(SiteRequest put, Optional<String> seen) throws IOException {
         AtomicReference<String> etag = new AtomicReference<>();
         onCondition(put, seen, request -> etag.set(new ObjectHead(200, sender.headers(request)).etag()));
-        return etag.get();
+        return Objects.requireNonNull(etag.get());
     }
 
     void delete(String name, String seen) throws IOException {

@@ -17,6 +17,7 @@ import io.keplerfs.spi.MemberInfo;
 import io.keplerfs.values.NodeId;
 import java.time.Duration;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicReference;
@@ -120,8 +121,9 @@ final class BackupSender {
         return found.node.isEmpty() && loop.nanoTime() - found.atNanos >= SEARCH_EVERY.toNanos();
     }
 
+    @SuppressWarnings("ReferenceEquality") // only this very search is wrong
     private synchronized void forget(CompletableFuture<Found> wrong) {
-        if (wrong.equals(search)) {
+        if (wrong == search) {
             search = null;
         }
     }
@@ -146,7 +148,7 @@ final class BackupSender {
                             return holdsIt;
                         }))
                 .thenCompose(isFound -> isFound ? completedFuture(false) : isHeldByEarlierRelease(others))
-                .thenApply(isEarlier -> new Found(holder.get(), isEarlier, loop.nanoTime()));
+                .thenApply(isEarlier -> new Found(Objects.requireNonNull(holder.get()), isEarlier, loop.nanoTime()));
     }
 
     /** Such a node holds the lease under its bare label. */

@@ -154,7 +154,7 @@ final class Instance extends WholeNode {
         node = new NodeInternals(built);
         built.holdForSeeds();
         if (run.plan.hasBackup) {
-            backup = Optional.of(new InstanceBackup(run, this, backupSettings, built));
+            backup = Optional.of(new InstanceBackup(run, this, built));
         }
         if (run.plan.isSpring) {
             built.views().candidacy().awaitHost();

@@ -52,18 +52,16 @@ final class InstanceBackup {
     private final World world;
     private final Offsite offsite;
     private final Instance instance;
-    private final Settings settings;
     private final NodeParts parts;
     private final NodeBackup backup;
     private final SimFollowers followers;
     private Optional<BackupEnvironment> environment = Optional.empty();
     private CompletableFuture<?> keeper = CompletableFuture.completedFuture(true);
 
-    InstanceBackup(PlatformRun run, Instance instance, Settings settings, NodeParts parts) {
+    InstanceBackup(PlatformRun run, Instance instance, NodeParts parts) {
         this.world = run.world;
         this.offsite = run.offsite();
         this.instance = instance;
-        this.settings = settings;
         this.parts = parts;
         backup = parts.mirroring().backup().orElseThrow();
         followers = new SimFollowers(world.threads, World.BUCKET, this::failed);
