@@ -17,8 +17,9 @@ public interface InnerCopy extends MirrorCopy {
      *
      * @param canApplySettings whether {@link RestoreOptions#withApplySettings} would remove one of the differences in the report
      * @param role what the bucket is to the backup
+     * @param original the bucket whose copies were read
      */
-    record Restored(Report report, boolean canApplySettings, Role role) {}
+    record Restored(Report report, boolean canApplySettings, Role role, String original) {}
 
     /** What a restored bucket is to its backup. */
     enum Role {
@@ -32,6 +33,11 @@ public interface InnerCopy extends MirrorCopy {
 
     @Override
     InnerCopy withProgress(Consumer<BackupProgress> listener);
+
+    /** Reads the copies of this bucket of the backup. Call it before any request, and close only the result. */
+    default InnerCopy ofOriginal(String bucket) {
+        throw new UnsupportedOperationException("the place of this copy is chosen already");
+    }
 
     /** Logs its warnings. */
     Restored restoreWithAdvice(RestoreOptions options, Consumer<Finding> listener) throws IOException;

@@ -130,6 +130,12 @@ final class MirrorCopyActions {
         private Optional<String> targetBucket = Optional.empty();
 
         @Option(
+                names = "--from",
+                paramLabel = "BUCKET",
+                description = "The bucket whose backup to read, for a restore under another name.")
+        private Optional<String> from = Optional.empty();
+
+        @Option(
                 names = "--max-age",
                 paramLabel = "TIME",
                 description = "Fail if the backup is older than this, such as 24h, or if its age is unknown.")
@@ -147,6 +153,10 @@ final class MirrorCopyActions {
                 names = "--allow-empty",
                 description = "Only warn if the backup has only deleted files. That is the default.")
         private boolean allowEmpty;
+
+        private InnerCopy chosenIn(InnerCopy copy) {
+            return from.map(copy::ofOriginal).orElse(copy);
+        }
 
         private MirrorCopy.RestoreOptions restoreOptions(Output output) {
             MirrorCopy.RestoreOptions plain = MirrorCopy.RestoreOptions.defaults()
@@ -258,11 +268,16 @@ final class MirrorCopyActions {
         isDryRun = flags.dryRun;
         Target target = flags.targetBucket.map(named::withBucket).orElse(named);
         try (BackupOutput shown = new BackupOutput(output);
-                InnerCopy copy = ((InnerCopy) open(cluster, bucket, target)).withProgress(shown::advance)) {
+                InnerCopy copy = flags.chosenIn((InnerCopy) open(cluster, bucket, target))
+                        .withProgress(shown::advance)) {
             InnerCopy.Restored restored = restorePath(copy, path.key(), flags.restoreOptions(output), output, shown);
             shown.repeatFailures();
             MirrorCopy.Report report = restored.report();
             int exitCode = show(report, bucket, target, output);
+            if (!restored.original().equals(bucket)) {
+                output.note(
+                        "This is the backup of the bucket " + restored.original() + ". --from chooses another one.");
+            }
             if (restored.canApplySettings() && !flags.applySettings) {
                 output.note(
                         "The settings above differ from the backup, so the files may be less protected than they were."
@@ -344,7 +359,7 @@ final class MirrorCopyActions {
                         + " until you run 'kepler mirror adopt " + bucket + " " + target + targets.repeated()
                         + "' and 'kepler mirror add " + bucket + " " + target
                         + "'. Run neither for a test or for staging, because the mirror of the original would stop."
-                        + " A backup has no access keys, quotas or webhooks, so create those again, or run 'kepler config apply'.";
+                        + " This command restores no access keys, quotas or webhooks, so create those again, or run 'kepler config apply'.";
         };
     }
 

@@ -55,6 +55,22 @@ record BackupHome(TargetLink link, BackupEnvironment.SiteOpener sites, SitePlace
     /** @param arrivedAt by the clock of the target */
     record Held(BackupLease lease, Instant arrivedAt) {}
 
+    /**
+     * Takes the place of the catalog in each other bucket of the backup at the target, as {@code {"format":1,"catalogIn":"files"}}. Without
+     * it, such a bucket would look like the whole backup of an earlier release.
+     */
+    record Signpost(String home, String etag) {
+        private static final Codec<String> JSON = Codec.object(json -> {
+            json.format(1);
+            return json.field("catalogIn", home -> home, Codec.TEXT);
+        });
+
+        private static Optional<Signpost> in(Site.Stored stored) {
+            return JSON.parse(new String(stored.bytes(), StandardCharsets.UTF_8))
+                    .map(home -> new Signpost(home, stored.etag()));
+        }
+    }
+
     /** The buckets at the target that can have the catalog. There is only one if the target names it. */
     static List<BackupHome> candidates(TargetLink link, BackupEnvironment.SiteOpener sites, List<String> buckets) {
         return Stream.concat(link.target().bucket().stream(), buckets.stream())
@@ -105,15 +121,55 @@ record BackupHome(TargetLink link, BackupEnvironment.SiteOpener sites, SitePlace
         return ask(place, SiteClaim::at);
     }
 
-    /** A catalog that cannot be read is a failure, because the backup would otherwise count as one without a catalog. */
+    /**
+     * Follows a signpost. A catalog that cannot be read is a failure, because the backup would otherwise count as one without a catalog.
+     */
     Optional<Seen> read() throws IOException {
-        Optional<Site.Stored> stored = ask(root, site -> site.read(SiteKeys.CATALOG, MAX_BYTES));
+        Optional<Site.Stored> stored = stored();
+        Optional<Signpost> signpost = stored.flatMap(Signpost::in);
+        if (signpost.isEmpty()) {
+            return seenIn(stored);
+        }
+        BackupHome other = new BackupHome(link, sites, new SitePlace(signpost.get().home, ""));
+        return other.seenIn(other.stored().filter(object -> Signpost.in(object).isEmpty()));
+    }
+
+    private Optional<Site.Stored> stored() throws IOException {
+        return ask(root, site -> site.read(SiteKeys.CATALOG, MAX_BYTES));
+    }
+
+    private Optional<Seen> seenIn(Optional<Site.Stored> stored) throws OperatorNeededException {
         return stored.isEmpty()
                 ? Optional.empty()
                 : Optional.of(new Seen(
                         this,
                         parse(Catalog.JSON, SiteKeys.CATALOG, stored.get()),
                         Optional.of(stored.get().etag())));
+    }
+
+    Optional<Signpost> signpost() throws IOException {
+        return stored().flatMap(Signpost::in);
+    }
+
+    /** Lets the bucket of this place lead to the catalog. It replaces no catalog there. */
+    void signpost(SitePlace place) throws IOException {
+        if (place.bucket().equals(root.bucket())) {
+            return;
+        }
+        try {
+            Optional<Site.Stored> present = new BackupHome(link, sites, place).stored();
+            if (present.isEmpty()
+                    || present.flatMap(Signpost::in)
+                            .filter(old -> !old.home.equals(root.bucket()))
+                            .isPresent()) {
+                byte[] text = Signpost.JSON.bytes(root.bucket());
+                ask(place, site -> site.replace(SiteKeys.CATALOG, text, present.map(Site.Stored::etag)));
+            }
+        } catch (TargetDownException failure) {
+            if (!isMissingBucket(failure)) {
+                throw failure;
+            }
+        }
     }
 
     private <T> T parse(Codec<T> format, String key, Site.Stored stored) throws OperatorNeededException {

@@ -1,10 +1,15 @@
 package io.keplerfs.backup.cluster;
 
 import io.keplerfs.InvalidRequestException;
+import io.keplerfs.KeplerCluster;
 import io.keplerfs.KeplerException;
+import io.keplerfs.NotFoundException;
 import io.keplerfs.UnavailableException;
 import io.keplerfs.backup.site.SitePlace;
+import io.keplerfs.backup.site.StoredPlace;
+import io.keplerfs.base.async.Futures;
 import io.keplerfs.base.async.Times;
+import io.keplerfs.base.notes.FollowRule;
 import io.keplerfs.follow.targets.FollowClock;
 import io.keplerfs.follow.targets.TargetLink;
 import io.keplerfs.values.Target;
@@ -46,6 +51,8 @@ public final class BackupKeeper {
     /** A cluster with many buckets spends at most this share of a thread on looking. */
     private static final int PAUSE_FACTOR = 20;
 
+    private static final int MOST_NAMED = 10;
+
     private static final Logger log = LoggerFactory.getLogger(BackupKeeper.class);
 
     /**
@@ -78,6 +85,9 @@ public final class BackupKeeper {
     private volatile Outlook outlook = Outlook.UNREAD;
     private volatile String problem = "";
     private volatile boolean isEnded;
+
+    /** The buckets that get their mirrors when no node of the last release runs any more. */
+    private volatile List<String> postponed = List.of();
 
     /** The cluster that has lost its backup to a later generation, if it is that of this node. */
     private volatile Optional<UUID> superseded = Optional.empty();
@@ -141,13 +151,36 @@ public final class BackupKeeper {
         return hasAdoptedFrom(other) || (superseded.isPresent() && superseded.equals(own.id()));
     }
 
+    /** Whether the bucket gets its mirror only when no node of the last release runs. Until then, nothing waits for its backup. */
+    public CompletableFuture<Boolean> isPostponed(KeplerCluster files, String bucket) {
+        if (!own.runsLastRelease()) {
+            return CompletableFuture.completedFuture(false);
+        }
+        Target target = plan.backup().orElseThrow();
+        return files.bucketInfoAsync(bucket)
+                .thenCombine(
+                        new StoredPlace(files, target, bucket).readAsync(),
+                        (found, place) -> !place.isRoot()
+                                && FollowRule.in(found.settings(), target.name())
+                                        .isEmpty())
+                .exceptionallyCompose(Futures.fallback(NotFoundException.class, false))
+                .exceptionallyCompose(Futures.fallback(InvalidRequestException.class, false));
+    }
+
     public Outlook outlook() {
         return outlook;
     }
 
     /** What health says. Empty if the catalog and the lease are up to date. */
     public String problem() {
-        return refusal().orElse(problem);
+        List<String> waiting = postponed;
+        return refusal()
+                .orElse(
+                        problem.isEmpty() && !waiting.isEmpty()
+                                ? "the buckets "
+                                        + waiting.stream().limit(MOST_NAMED).toList()
+                                        + " have no backup until the last node of the earlier release has stopped"
+                                : problem);
     }
 
     private Optional<BackupState> state() {
@@ -297,7 +330,12 @@ public final class BackupKeeper {
 
     private boolean isOutdated(BackupState state, CatalogUpdate update) throws KeplerException {
         CatalogContent now = CatalogContent.read(plan, update.target(), update.environment());
-        return !now.digest().equals(state.listed().digest()) || now.lacksAMirrorTo(update.target());
+        List<String> unmirrored = now.withoutMirrorTo(update.target());
+        boolean mustWait = !unmirrored.isEmpty() && own.mayRunLastRelease();
+        postponed = mustWait ? unmirrored : List.of();
+        return !now.digest().equals(state.listed().digest())
+                || (!unmirrored.isEmpty() && !mustWait)
+                || !now.buckets().keySet().containsAll(state.listed().buckets());
     }
 
     private void report(String text, @Nullable Exception cause) {

@@ -72,7 +72,8 @@ record BackupState(String home, Lineage lineage, List<UUID> clusters, String ref
      * What the catalog has of this cluster.
      *
      * @param digest see {@link CatalogContent#digest}. Empty if work is left
-     * @param buckets those that this cluster has had. Only such a bucket counts as deleted if it is missing, and only until a view is forced
+     * @param buckets those that this cluster has had. Only such a bucket counts as deleted if it is missing, and only until a view is forced.
+     *     A deleted one stays until its place is empty
      */
     record Listed(String digest, long forcedEpoch, List<String> buckets) {
         static final Listed NONE = new Listed("", 0, List.of());

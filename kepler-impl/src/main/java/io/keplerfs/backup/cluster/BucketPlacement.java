@@ -1,5 +1,6 @@
 package io.keplerfs.backup.cluster;
 
+import io.keplerfs.Bucket;
 import io.keplerfs.BucketInfo;
 import io.keplerfs.ForbiddenException;
 import io.keplerfs.KeplerCluster;
@@ -10,15 +11,14 @@ import io.keplerfs.backup.config.ClusterConfig.BucketConfig;
 import io.keplerfs.backup.mirror.MirrorTrial;
 import io.keplerfs.backup.mirror.SiteClaim;
 import io.keplerfs.backup.recovery.RecoveryMarks;
-import io.keplerfs.backup.site.Site;
-import io.keplerfs.backup.site.SiteKeys;
 import io.keplerfs.backup.site.SitePlace;
 import io.keplerfs.backup.site.StoredPlace;
 import io.keplerfs.base.notes.FollowRule;
-import io.keplerfs.base.rules.MirrorBookkeeping;
+import io.keplerfs.follow.feed.SystemBucket;
 import io.keplerfs.follow.targets.TargetDownException;
 import java.io.IOException;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashSet;
@@ -29,6 +29,8 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.stream.Stream;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Chooses where the copies of each bucket lie at the target. For one update of the catalog.
@@ -36,18 +38,25 @@ import java.util.stream.Stream;
  * <p>A bucket that has a claim stays where it is. A bucket that the settings name gets an empty root, where earlier releases look for it
  * too. Every other one goes below {@code .kepler/buckets/NAME/}.
  *
- * <p>A deleted bucket leaves its objects at the target. A new bucket with its name gets the same place, so that a restore to a time finds
- * both. That place is emptied first, or the next restore would put files of the deleted bucket into the new one.
+ * <p>When the cluster deletes a bucket whose mirror sends deletes, the catalog records that, and the place is emptied. A new bucket with its
+ * name gets the same place, so that a restore to a time finds both. If that place has copies for any other reason, they stay, and the new
+ * mirror stops.
  */
 final class BucketPlacement {
-    /** The lease waits meanwhile. The next update goes on. */
-    private static final Duration MOST_TIME_TO_EMPTY = Duration.ofSeconds(10);
+    /** The lease and other changes of the catalog wait meanwhile. The next update goes on. */
+    private static final Duration MOST_TIME_TO_EMPTY = Duration.ofSeconds(3);
+
+    private static final Logger log = LoggerFactory.getLogger(BucketPlacement.class);
 
     private final BackupPlan plan;
+    private final BackupEnvironment environment;
     private final KeplerCluster cluster;
     private final BackupHome home;
     private final Map<String, Entry> entries = new TreeMap<>();
     private final Set<SitePlace> takenRoots = new HashSet<>();
+
+    /** Those that an earlier update has recorded. So their mirrors have had the time to end. */
+    private final List<String> deletedBefore;
 
     /** The buckets whose mirror must look at its place again. */
     final Set<String> moved = new TreeSet<>();
@@ -55,11 +64,13 @@ final class BucketPlacement {
     /** The entries of the buckets that wait until their place is emptied. */
     final List<Entry> waiting = new ArrayList<>();
 
-    BucketPlacement(BackupPlan plan, KeplerCluster cluster, BackupHome home, Catalog catalog) {
+    BucketPlacement(BackupPlan plan, BackupEnvironment environment, BackupHome home, Catalog catalog) {
         this.plan = plan;
-        this.cluster = cluster;
+        this.environment = environment;
+        this.cluster = environment.cluster();
         this.home = home;
         catalog.entries().forEach(this::put);
+        deletedBefore = stillToEmpty();
     }
 
     Collection<Entry> entries() {
@@ -69,8 +80,9 @@ final class BucketPlacement {
     /** @param known the buckets that the cluster has had. Any other one may be missing because the cluster has lost a part of its past */
     void follow(CatalogContent content, List<String> known) throws IOException {
         for (String name : known) {
-            if (!content.buckets().containsKey(name)) {
-                forget(name);
+            Entry entry = entries.get(name);
+            if (entry != null && entry.exists()) {
+                recordDelete(entry, Optional.ofNullable(content.whole().get(name)));
             }
         }
         for (String name : Stream.concat(plan.buckets().stream(), content.buckets().keySet().stream())
@@ -81,6 +93,21 @@ final class BucketPlacement {
             if (bucket != null && whole != null) {
                 place(bucket, whole);
             }
+        }
+    }
+
+    /** @param covered empty also for a bucket that the field {@code buckets} of the target leaves out now */
+    private void recordDelete(Entry entry, Optional<BucketInfo> covered) throws KeplerException {
+        Instant createdAt = entry.bucket().info().createdAt();
+        boolean isDeleted = covered.isPresent()
+                ? covered.get().createdAt().isAfter(createdAt)
+                : environment.find(entry.name()).isEmpty();
+        boolean sendsDeletes = entry.bucket().followers().stream()
+                .anyMatch(follower -> follower.target().equals(home.target().name()) && follower.sendsDeletes());
+        if (isDeleted && sendsDeletes) {
+            put(entry.in(State.EMPTYING));
+        } else if (covered.isEmpty()) {
+            forget(entry.name());
         }
     }
 
@@ -117,8 +144,13 @@ final class BucketPlacement {
         Entry entry = new Entry(isAtRoot, State.LISTED, bucket);
         if (claim.filter(found -> found.isOf(whole)).isPresent()) {
             put(entry.in(State.CLAIMED));
-        } else if (!isSame && (listed.isPresent() || !isAtRoot) && claim.isPresent() && succeeds(whole, claim.get())) {
-            forget(whole.name());
+        } else if (!isSame
+                && (listed.isPresent() || !isAtRoot)
+                && claim.isPresent()
+                && succeeds(whole, claim.get(), entry)) {
+            if (listed.filter(Entry::exists).isPresent()) {
+                forget(whole.name());
+            }
             waiting.add(entry);
             return;
         } else {
@@ -159,46 +191,70 @@ final class BucketPlacement {
     }
 
     /** A bucket that an operator restores from that place needs the copies there. Its mirror stays stopped until it adopts them. */
-    private boolean succeeds(BucketInfo bucket, SiteClaim deleted) throws KeplerException {
-        return deleted.bucket().createdAt().isBefore(bucket.createdAt())
-                && RecoveryMarks.read(cluster, bucket).stage() == RecoveryMarks.Stage.NEW;
+    private boolean succeeds(BucketInfo bucket, SiteClaim earlier, Entry entry) throws IOException {
+        return earlier.bucket().createdAt().isBefore(bucket.createdAt())
+                && RecoveryMarks.read(cluster, bucket).stage() == RecoveryMarks.Stage.NEW
+                && (isOfDeleted(earlier) || !home.ask(home.placeOf(entry), DeletedCopies::anyIn));
     }
 
-    /**
-     * Deletes the objects at the places of the {@link #waiting} buckets, as a mirror does, so they stay as old versions. Call it when the
-     * catalog no longer lists the deleted buckets.
-     */
+    /** A restore makes a bucket anew, and the catalog learns that after the claim. */
+    private boolean isOfDeleted(SiteClaim claim) throws IOException {
+        Entry entry = entries.get(claim.bucket().name());
+        return entry != null
+                && entry.state() == State.EMPTYING
+                && (claim.isOf(entry.bucket().info())
+                        || (claim.bucket()
+                                        .createdAt()
+                                        .isAfter(entry.bucket().info().createdAt())
+                                && claim.isWrittenBy(cluster, home.target())));
+    }
+
+    /** The names of the deleted buckets whose places may have copies. */
+    List<String> stillToEmpty() {
+        return entries.values().stream()
+                .filter(entry -> entry.state() == State.EMPTYING)
+                .map(Entry::name)
+                .toList();
+    }
+
+    /** Empties the places of the {@link #waiting} and of the deleted buckets. Call it when the catalog has recorded the deletes. */
     void emptyPlaces() throws IOException {
-        long untilNanos = home.link().clock().after(MOST_TIME_TO_EMPTY);
+        DeletedCopies copies =
+                new DeletedCopies(home.link().clock(), home.link().clock().after(MOST_TIME_TO_EMPTY));
         for (Entry entry : List.copyOf(waiting)) {
-            if (home.ask(home.placeOf(entry), site -> empty(site, untilNanos))) {
+            if (home.ask(home.placeOf(entry), copies::deleteWithClaim)) {
                 new StoredPlace(cluster, home.target(), entry.name()).write(home.placeOf(entry));
                 waiting.remove(entry);
                 moved.add(entry.name());
                 put(entry);
             }
         }
+        for (String name : deletedBefore) {
+            Entry entry = entries.get(name);
+            if (entry != null
+                    && entry.state() == State.EMPTYING
+                    && copies.hasTime()
+                    && environment.find(name).isEmpty()) {
+                empty(entry, copies);
+            }
+        }
     }
 
-    /** The claim goes last, because it tells the next attempt whose objects these are. */
-    private boolean empty(Site site, long untilNanos) throws IOException {
-        for (Site.Listing listing :
-                List.<Site.Listing>of(site::list, next -> site.listBelow(MirrorBookkeeping.INDEX, false, next))) {
-            Optional<String> next = Optional.empty();
-            do {
-                Site.Page page = listing.page(next);
-                for (Site.Listed object : page.files()) {
-                    if (home.link().clock().isDue(untilNanos)) {
-                        return false;
-                    } else if (SiteKeys.ofFile(object.key()).isPresent()
-                            || object.key().startsWith(MirrorBookkeeping.INDEX)) {
-                        BackupHome.delete(site, object.key());
-                    }
-                }
-                next = page.next();
-            } while (next.isPresent());
+    /** No other change of the catalog has to fail with this. The next update tries again. */
+    private void empty(Entry deleted, DeletedCopies copies) throws IOException {
+        SitePlace place = home.placeOf(deleted);
+        try {
+            Optional<SiteClaim> claim = home.claimAt(place);
+            if (claim.isPresent() && isOfDeleted(claim.get()) && !home.ask(place, copies::delete)) {
+                return;
+            }
+        } catch (TargetDownException failure) {
+            log.debug("the copies of the deleted bucket {} stay for now", deleted.name(), failure);
+            return;
         }
-        BackupHome.delete(site, SiteKeys.CLAIM);
-        return true;
+        Bucket system = cluster.bucket(SystemBucket.NAME);
+        system.delete(SystemBucket.state(home.target().name(), deleted.name()));
+        system.delete(SystemBucket.failed(home.target().name(), deleted.name()));
+        forget(deleted.name());
     }
 }

@@ -70,6 +70,8 @@ record Catalog(
         LISTED,
         /** It has had a claim, so a restore waits if there is none. */
         CLAIMED,
+        /** Its cluster has deleted it, and the copies that its mirror has left are still to be deleted. It does not come back. */
+        EMPTYING,
         /** It does not come back. The entry only keeps its place at the root for a bucket with the same name. */
         DELETED
     }
@@ -81,7 +83,7 @@ record Catalog(
         }
 
         boolean exists() {
-            return state != State.DELETED;
+            return state == State.LISTED || state == State.CLAIMED;
         }
 
         Entry in(State other) {

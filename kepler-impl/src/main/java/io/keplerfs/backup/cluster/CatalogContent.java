@@ -65,9 +65,11 @@ record CatalogContent(
                 new BucketInfo(info.name(), info.createdAt(), RestorePlan.portable(info.settings())), quota, followers);
     }
 
-    boolean lacksAMirrorTo(Target target) {
+    List<String> withoutMirrorTo(Target target) {
         return whole.values().stream()
-                .anyMatch(info -> FollowRule.in(info.settings(), target.name()).isEmpty());
+                .filter(info -> FollowRule.in(info.settings(), target.name()).isEmpty())
+                .map(BucketInfo::name)
+                .toList();
     }
 
     /** Lets a node see that the catalog is up to date without a request to the target. */

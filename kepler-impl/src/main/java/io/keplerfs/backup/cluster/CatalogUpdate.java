@@ -180,7 +180,7 @@ record CatalogUpdate(BackupPlan plan, BackupEnvironment environment, OwnCluster 
         Catalog first = Catalog.first(clusters, plan.ownerTags(), home.link().random())
                 .with(claimed)
                 .writtenAt(environment.clock().wall());
-        return home.take(new Seen(home, first, Optional.empty()), first);
+        return home.take(new Seen(home, first, home.signpost().map(BackupHome.Signpost::etag)), first);
     }
 
     /** Empty if the root is empty. It fails if that has anything else. */
@@ -240,21 +240,27 @@ record CatalogUpdate(BackupPlan plan, BackupEnvironment environment, OwnCluster 
     /** The catalog lists a bucket before its mirror begins, so a restore knows of every copy. */
     private Listed list(Seen first, Listed before) throws IOException {
         CatalogContent content = CatalogContent.read(plan, target, environment);
-        BucketPlacement placement = new BucketPlacement(plan, environment.cluster(), first.home(), first.catalog());
-        placement.follow(content, before.forcedEpoch() == own.forcedEpoch() ? before.buckets() : List.of());
+        BucketPlacement placement = new BucketPlacement(plan, environment, first.home(), first.catalog());
+        List<String> known = before.forcedEpoch() == own.forcedEpoch() ? before.buckets() : List.of();
+        placement.follow(content, known);
         Seen seen = write(first, placement, content);
         placement.emptyPlaces();
         seen = write(seen, placement, content);
         for (Catalog.Entry entry : seen.catalog().entries()) {
             BucketInfo bucket = content.whole().get(entry.name());
             if (bucket != null && entry.exists()) {
-                declareMirror(bucket, placement.moved.contains(entry.name()));
+                if (!known.contains(entry.name())) {
+                    seen.home().signpost(seen.home().placeOf(entry));
+                }
+                declareMirror(bucket, entry.isAtRoot(), placement.moved.contains(entry.name()));
             }
         }
         return new Listed(
                 placement.waiting.isEmpty() ? content.digest() : "",
                 own.forcedEpoch(),
-                List.copyOf(content.buckets().keySet()));
+                Stream.concat(content.buckets().keySet().stream(), placement.stillToEmpty().stream())
+                        .distinct()
+                        .toList());
     }
 
     private Seen write(Seen seen, BucketPlacement placement, CatalogContent content) throws IOException {
@@ -279,11 +285,14 @@ record CatalogUpdate(BackupPlan plan, BackupEnvironment environment, OwnCluster 
                 : seen.home().replace(seen, next.writtenAt(environment.clock().wall()));
     }
 
-    /** A mirror that exists keeps its options and its pause. */
-    private void declareMirror(BucketInfo bucket, boolean hasMoved) throws KeplerException {
+    /**
+     * A mirror that exists keeps its options and its pause. A node of the last release would send any bucket to a root, so no mirror for
+     * another place begins while such a node can take the lease.
+     */
+    private void declareMirror(BucketInfo bucket, boolean isAtRoot, boolean hasMoved) throws KeplerException {
         BucketSettings present = bucket.settings();
         boolean isNew = FollowRule.in(present, target.name()).isEmpty();
-        if (!isNew && !hasMoved) {
+        if (isNew ? !isAtRoot && own.mayRunLastRelease() : !hasMoved) {
             return;
         }
         BucketSettings marked = markIfTrash(bucket);

@@ -19,6 +19,12 @@ public interface OwnCluster {
     /** The gossip addresses of the running members that own data, sorted. */
     List<String> addresses();
 
+    /** Whether a running member is known to have the last release, whose mirrors know only the root of a target. */
+    boolean runsLastRelease();
+
+    /** As {@link #runsLastRelease}, but also true while a member has not told its release. */
+    boolean mayRunLastRelease();
+
     /** Whether the cluster ends when this node stops. */
     boolean isLastOwner();
 

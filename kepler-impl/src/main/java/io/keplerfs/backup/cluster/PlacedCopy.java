@@ -3,6 +3,7 @@ package io.keplerfs.backup.cluster;
 import io.keplerfs.BucketInfo;
 import io.keplerfs.BucketSettings;
 import io.keplerfs.KeplerCluster;
+import io.keplerfs.NotFoundException;
 import io.keplerfs.PreconditionFailedException;
 import io.keplerfs.admin.BackupProgress;
 import io.keplerfs.admin.MirrorCopy;
@@ -16,6 +17,7 @@ import io.keplerfs.restore.InnerCopy;
 import io.keplerfs.work.Retry;
 import java.io.IOException;
 import java.time.Duration;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
@@ -59,28 +61,40 @@ public final class PlacedCopy implements InnerCopy {
             BackupEnvironment.SiteOpener sites,
             Opener copies) {
         return new PlacedCopy(
-                new Search(cluster, bucket, neighbours, link, sites, copies, new AtomicReference<>()),
+                new Search(cluster, bucket, Optional.empty(), neighbours, link, sites, copies, new AtomicReference<>()),
                 UnaryOperator.identity());
     }
 
     /** @param home empty if the target has no catalog */
     private record Place(Optional<BackupHome> home, SitePlace place, InnerCopy copy) {}
 
+    /** @param original the bucket whose copies the caller has asked for */
     private record Search(
             KeplerCluster cluster,
             String bucket,
+            Optional<String> original,
             List<String> neighbours,
             TargetLink link,
             BackupEnvironment.SiteOpener sites,
             Opener copies,
             AtomicReference<@Nullable Place> found) {
 
+        Search of(String other) {
+            return new Search(
+                    cluster, bucket, Optional.of(other), neighbours, link, sites, copies, new AtomicReference<>());
+        }
+
+        private String name() {
+            return original.orElse(bucket);
+        }
+
         synchronized Place place() throws IOException {
             Place known = found.get();
             if (known == null) {
                 Optional<Seen> seen = asThrown(this::findCatalog);
                 SitePlace place =
-                        seen.isPresent() ? asThrown(() -> placeIn(seen.get())) : SitePlace.root(link.target(), bucket);
+                        seen.isPresent() ? asThrown(() -> placeIn(seen.get())) : SitePlace.root(link.target(), name());
+                requireOriginalAt(place);
                 known = new Place(seen.map(Seen::home), place, copies.open(place));
                 found.set(known);
             }
@@ -88,36 +102,66 @@ public final class PlacedCopy implements InnerCopy {
         }
 
         private Optional<Seen> findCatalog() throws IOException {
-            BackupHome namesake = new BackupHome(link, sites, SitePlace.root(link.target(), bucket));
+            BackupHome namesake = new BackupHome(link, sites, SitePlace.root(link.target(), name()));
             if (link.target().bucket().isPresent() || neighbours.isEmpty()) {
                 return namesake.read();
-            }
-            try {
-                if (namesake.claimAt(namesake.root()).isPresent()) {
-                    return namesake.read();
-                }
-            } catch (TargetDownException perhapsMissing) {
-                // The search below reports it, unless a neighbour has the catalog.
             }
             List<BackupHome> all = BackupHome.candidates(
                     link,
                     sites,
                     Stream.concat(Stream.of(bucket), neighbours.stream()).toList());
+            Optional<Seen> found;
             try {
-                return BackupHome.find(all);
+                found = BackupHome.find(all);
             } catch (TargetDownException perhapsOfANeighbour) {
                 return namesake.read();
             }
+            boolean isListed =
+                    found.flatMap(seen -> seen.catalog().find(bucket)).isPresent();
+            return isListed || !hasClaim(namesake) ? found : namesake.read();
         }
 
-        /** The catalog forgets a deleted bucket, whose copies stay. Any other name means the root, as in a drill. */
+        private static boolean hasClaim(BackupHome home) throws IOException {
+            try {
+                return home.claimAt(home.root()).isPresent();
+            } catch (TargetDownException perhapsMissing) {
+                return false;
+            }
+        }
+
+        /** The catalog forgets a deleted bucket, whose copies stay. Any other name is that of a drill, or means the root. */
         private SitePlace placeIn(Seen seen) throws IOException {
             BackupHome home = seen.home();
-            Optional<Catalog.Entry> entry = seen.catalog().find(bucket);
-            return entry.isPresent()
-                    ? home.placeOf(entry.get())
-                    : home.placeOf(
-                            bucket, home.claimAt(home.placeOf(bucket, false)).isEmpty());
+            Optional<Catalog.Entry> entry = seen.catalog().find(name());
+            if (entry.isPresent()) {
+                return placeOf(home, entry.get());
+            } else if (home.claimAt(home.placeOf(name(), false)).isPresent()) {
+                return home.placeOf(name(), false);
+            }
+            Optional<Catalog.Entry> drilled = seen.catalog().entries().stream()
+                    .filter(other ->
+                            original.isEmpty() && neighbours.isEmpty() && bucket.startsWith(other.name() + "-"))
+                    .max(Comparator.comparing(Catalog.Entry::name));
+            return drilled.isPresent() ? placeOf(home, drilled.get()) : home.placeOf(name(), true);
+        }
+
+        /** A command may name the bucket of the catalog for a backup that has several roots. */
+        private static SitePlace placeOf(BackupHome home, Catalog.Entry entry) throws IOException {
+            SitePlace place = home.placeOf(entry);
+            boolean isOfAnother = entry.isAtRoot()
+                    && home.claimAt(place)
+                            .filter(claim -> !claim.bucket().name().equals(entry.name()))
+                            .isPresent();
+            return isOfAnother ? new SitePlace(entry.name(), "") : place;
+        }
+
+        private void requireOriginalAt(SitePlace place) throws IOException {
+            if (original.isPresent()
+                    && !asThrown(() -> new BackupHome(link, sites, place).claimAt(place))
+                            .map(claim -> claim.bucket().name())
+                            .equals(original)) {
+                throw new NotFoundException("target '" + link.target().name() + "' has no backup of " + name());
+            }
         }
     }
 
@@ -138,6 +182,11 @@ public final class PlacedCopy implements InnerCopy {
     public InnerCopy withProgress(Consumer<BackupProgress> listener) {
         Objects.requireNonNull(listener, "listener");
         return new PlacedCopy(search, copy -> options.apply(copy).withProgress(listener));
+    }
+
+    @Override
+    public InnerCopy ofOriginal(String bucket) {
+        return new PlacedCopy(search.of(bucket), options);
     }
 
     @Override
@@ -202,6 +251,10 @@ public final class PlacedCopy implements InnerCopy {
             return;
         }
         BackupHome home = found.home.get();
+        if (!found.place.isRoot() && !found.place.equals(home.placeOf(search.bucket, false))) {
+            throw new PreconditionFailedException("the backup has no bucket " + search.bucket
+                    + ", and a drill cannot adopt the copies of its original");
+        }
         UUID self = ClusterConfig.idOf(search.cluster);
         if (!force) {
             awaitLease(home, self);

@@ -196,7 +196,12 @@ record RestoreSources(BackupPlan plan, BackupEnvironment environment, OwnCluster
             throw failure;
         }
         String refusal = REFUSAL + home.describe(home.root()) + " has ";
-        if (owner.kind() == SiteOwner.Kind.UNKNOWN) {
+        Optional<BackupHome.Signpost> signpost = home.signpost();
+        if (signpost.isPresent()) {
+            throw new OperatorNeededException(refusal + "only a part of a backup, and bucket '"
+                    + signpost.get().home() + "' there lacks its catalog " + SiteKeys.CATALOG
+                    + ". Put its last version back");
+        } else if (owner.kind() == SiteOwner.Kind.UNKNOWN) {
             throw new OperatorNeededException(refusal + owner.description()
                     + " in place of a backup. Nothing was written there. Name an empty bucket or prefix at the target");
         } else if (home.ask(

@@ -55,7 +55,7 @@ public record ClusterConfig(
             return isMirror() && !rule.paused();
         }
 
-        boolean sendsDeletes() {
+        public boolean sendsDeletes() {
             return new FollowRule(target, rule.kind(), 0, Optional.empty(), false, 0, rule.options())
                     .mirrorOptions()
                     .deletes();

@@ -404,7 +404,8 @@ record MirrorRestore(
                 new MirrorCopy.Report(
                         report.counts(), report.bytes(), report.completeAt(), differing, plan.applied(after)),
                 whole.canApply(after) || grants.difference().isPresent(),
-                role);
+                role,
+                latest.bucket());
     }
 
     /** Returns the settings at the end. After a selection, a new bucket still counts as new, so that a full restore can complete it. */

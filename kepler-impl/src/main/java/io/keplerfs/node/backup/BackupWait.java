@@ -214,7 +214,7 @@ final class BackupWait implements Backup {
             }
             boolean mayBeMissing = reply.status() == Status.UNFOLLOWED
                     || (reply.status() == Status.ELSEWHERE && request.key().isEmpty());
-            return mayBeMissing ? exists(bucket).thenApply(exists -> exists ? reply : DONE) : completedFuture(reply);
+            return mayBeMissing ? needsMirror(bucket).thenApply(needs -> needs ? reply : DONE) : completedFuture(reply);
         });
     }
 
@@ -233,6 +233,12 @@ final class BackupWait implements Backup {
                         .filter(FollowRule::paused)
                         .isPresent())
                 .exceptionallyCompose(Futures.fallback(NotFoundException.class, false));
+    }
+
+    private CompletableFuture<Boolean> needsMirror(String bucket) {
+        return backup.keeper()
+                .isPostponed(files, bucket)
+                .thenCompose(isPostponed -> isPostponed ? completedFuture(false) : exists(bucket));
     }
 
     /** A write to a missing bucket must get its own error. */

@@ -1,6 +1,7 @@
 package io.keplerfs.node.backup;
 
 import io.keplerfs.backup.cluster.OwnCluster;
+import io.keplerfs.base.wire.FormatLevel;
 import io.keplerfs.cluster.view.Ownership;
 import io.keplerfs.cluster.view.Views;
 import io.keplerfs.spi.MemberInfo;
@@ -68,6 +69,37 @@ abstract class ClusterFacts implements OwnCluster {
                         member.state() == MemberState.LEFT && !member.id().equals(self))
                 .forEach(member -> running.remove(member.id()));
         return running.equals(Set.of(self));
+    }
+
+    @Override
+    public boolean runsLastRelease() {
+        return suspectsOfLastRelease().stream()
+                .anyMatch(id -> views.releases().of(id).isPresent());
+    }
+
+    /** It asks those members again, because one may have come back with this release. */
+    @Override
+    public boolean mayRunLastRelease() {
+        List<NodeId> suspects = suspectsOfLastRelease();
+        for (NodeId member : suspects) {
+            var unused = views.releases().awaitFit(member);
+        }
+        return !suspects.isEmpty();
+    }
+
+    /** A dead member can keep its place for days, and no bucket may lack its backup for so long. */
+    private List<NodeId> suspectsOfLastRelease() {
+        if (views.level().has(FormatLevel.SEVEN)) {
+            return List.of();
+        }
+        return members.get().stream()
+                .filter(member -> member.state() == MemberState.ALIVE || member.state() == MemberState.SUSPECT)
+                .map(MemberInfo::id)
+                .filter(id -> views.releases()
+                        .of(id)
+                        .filter(release -> release.knows(FormatLevel.SEVEN.number()))
+                        .isEmpty())
+                .toList();
     }
 
     private Set<NodeId> owners() {

@@ -15,7 +15,6 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentSkipListSet;
 import java.util.function.BooleanSupplier;
-import java.util.function.Predicate;
 import java.util.function.Supplier;
 
 /**
@@ -29,7 +28,7 @@ final class FirstPass {
     private final Loop loop;
     private final BackupSender sender;
     private final KeplerCluster files;
-    private final Predicate<String> covered;
+    private final NodeBackup backup;
     private final Supplier<CompletableFuture<List<FollowerStatus>>> followers;
 
     private volatile Optional<String> obstacle =
@@ -39,12 +38,12 @@ final class FirstPass {
             Loop loop,
             BackupSender sender,
             KeplerCluster files,
-            Predicate<String> covered,
+            NodeBackup backup,
             Supplier<CompletableFuture<List<FollowerStatus>>> followers) {
         this.loop = loop;
         this.sender = sender;
         this.files = files;
-        this.covered = covered;
+        this.backup = backup;
         this.followers = followers;
     }
 
@@ -80,8 +79,11 @@ final class FirstPass {
         Set<String> left = new ConcurrentSkipListSet<>();
         return files.bucketsAsync()
                 .thenCompose(all -> Futures.all(
-                        all.stream().map(BucketInfo::name).filter(covered).toList(),
-                        bucket -> takesWrites(bucket).thenApply(isWhole -> isWhole || left.add(bucket))))
+                        all.stream()
+                                .map(BucketInfo::name)
+                                .filter(backup.plan()::covers)
+                                .toList(),
+                        bucket -> needsNoPass(bucket).thenApply(isDone -> isDone || left.add(bucket))))
                 .thenCompose(asked -> left.isEmpty() ? completedFuture(List.<FollowerStatus>of()) : followers.get())
                 .thenApply(mirrors -> {
                     mirrors.stream()
@@ -90,6 +92,12 @@ final class FirstPass {
                             .forEach(mirror -> left.remove(mirror.bucket()));
                     return left;
                 });
+    }
+
+    private CompletableFuture<Boolean> needsNoPass(String bucket) {
+        return backup.keeper()
+                .isPostponed(files, bucket)
+                .thenCompose(isPostponed -> isPostponed ? completedFuture(true) : takesWrites(bucket));
     }
 
     /** A restored backup is whole while its mirror still checks each file. */

@@ -71,7 +71,7 @@ public final class Mirroring {
 
     private FirstPass saveWrites(NodeBackup own, BackupSender sender, EmbeddedCluster files) {
         own.gate().saveWritesTo(new BackupWait(loop, sender, files, own));
-        return new FirstPass(loop, sender, files, own.plan()::covers, targets.adminOf(files, loop)::listAsync);
+        return new FirstPass(loop, sender, files, own, targets.adminOf(files, loop)::listAsync);
     }
 
     private static Optional<Answer> obstacleToWriters(BackupKeeper keeper) {

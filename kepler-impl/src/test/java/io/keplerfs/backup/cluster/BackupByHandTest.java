@@ -11,11 +11,17 @@ import io.keplerfs.KeplerOptions;
 import io.keplerfs.admin.ConfigBackup;
 import io.keplerfs.admin.MirrorCopy;
 import io.keplerfs.junit.KeplerTestCluster;
+import io.keplerfs.restore.InnerCopy;
 import io.keplerfs.values.Target;
+import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.FutureTask;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -112,6 +118,120 @@ class BackupByHandTest {
         }
     }
 
+    @Test
+    void aNewBucketKeepsTheCopiesOfANamesakeThatThisClusterNeverHad() throws Exception {
+        try (KeplerTestCluster offsite = KeplerTestCluster.startWithS3(1)) {
+            Target target = targetWith(offsite, "copy").withBucket("copy");
+            try (KeplerNode lost = start("lost", target, "offsite")) {
+                lost.cluster().createBucket("exports").put("b", new byte[2]);
+                awaitCopy(offsite, "copy", ".kepler/buckets/exports/b");
+                awaitMirrors(lost);
+            }
+            try (KeplerNode byHand = start("next", target, KeplerOptions.NO_BACKUP);
+                    MirrorCopy copy = MirrorCopy.open(byHand.cluster(), "files", target)) {
+                copy.adopt(true, finding -> {});
+                byHand.cluster().bucket("files").put("a", new byte[1]);
+            }
+
+            try (KeplerNode next = start("next", target, "offsite")) {
+                next.cluster().createBucket("exports");
+                await().atMost(PATIENCE)
+                        .until(() -> next.health().reason().matches(".*exports to offsite is (stopped|following).*"));
+                assertThat(offsite.cluster().bucket("copy").exists(".kepler/buckets/exports/b"))
+                        .isTrue();
+            }
+        }
+    }
+
+    @Test
+    void aDrillReadsItsOwnBucketAndATimeBringsADeletedBucketBack() throws Exception {
+        try (KeplerTestCluster offsite = KeplerTestCluster.startWithS3(1)) {
+            Target target = targetWith(offsite, "copy").withBucket("copy");
+            try (KeplerNode node = start("production", target, "offsite");
+                    KeplerNode spare = start("spare", target, KeplerOptions.NO_BACKUP)) {
+                Bucket exports = node.cluster().createBucket("exports");
+                exports.put("b", new byte[2]);
+                awaitCopy(offsite, "copy", ".kepler/buckets/exports/b");
+                awaitMirrors(node);
+                MirrorCopy.RestoreOptions all = MirrorCopy.RestoreOptions.defaults();
+
+                restore(spare, "exports-drill", target, all);
+                assertThat(spare.cluster().bucket("exports-drill").get("b")).hasSize(2);
+                try (InnerCopy copy =
+                        ((InnerCopy) MirrorCopy.open(spare.cluster(), "any", target)).ofOriginal("exports")) {
+                    assertThat(copy.restoreWithAdvice(all, finding -> {}).original())
+                            .isEqualTo("exports");
+                }
+                try (InnerCopy copy =
+                        ((InnerCopy) MirrorCopy.open(spare.cluster(), "none", target)).ofOriginal("typo")) {
+                    assertThatThrownBy(() -> copy.restore(all, finding -> {}))
+                            .hasMessageContaining("has no backup of typo");
+                }
+
+                node.cluster().admin().mirrors().pause("exports", "offsite");
+                exports.delete("b");
+                node.cluster().deleteBucket("exports");
+                await().atMost(PATIENCE)
+                        .until(() -> node.cluster().admin().mirrors().list().size() == 1);
+
+                Matcher advice = Pattern.compile("--to (\\S+) brings back 1 file")
+                        .matcher(restore(node, "exports", target, all));
+                assertThat(advice.find()).isTrue();
+                restore(node, "exports", target, all.withTime(Instant.parse(advice.group(1))));
+                assertThat(exports.get("b")).hasSize(2);
+            }
+        }
+    }
+
+    @Test
+    void everyRootLeadsToTheCatalog() throws Exception {
+        try (KeplerTestCluster offsite = KeplerTestCluster.startWithS3(1)) {
+            Target target = targetWith(offsite, "files", "docs");
+            try (KeplerNode first = start("first", target, "offsite", List.of("files", "docs"))) {
+                first.cluster().bucket("files").put("a", new byte[1]);
+                first.cluster().bucket("docs").put("b", new byte[2]);
+                awaitCopy(offsite, "files", "a");
+                awaitCopy(offsite, "docs", "b");
+                awaitMirrors(first);
+            }
+
+            try (KeplerNode second = start("second", target, "offsite", List.of("docs"))) {
+                assertThat(second.cluster().bucket("files").get("a")).hasSize(1);
+                restore(second, "docs-drill", target.withBucket("files"), MirrorCopy.RestoreOptions.defaults());
+                assertThat(second.cluster().bucket("docs-drill").get("b")).hasSize(2);
+            }
+        }
+    }
+
+    /** Returns the warnings of a restore that must be clean. */
+    private static String restore(KeplerNode node, String bucket, Target target, MirrorCopy.RestoreOptions options)
+            throws IOException {
+        List<String> warnings = new ArrayList<>();
+        List<MirrorCopy.Finding> findings = new ArrayList<>();
+        try (InnerCopy copy = (InnerCopy) MirrorCopy.open(node.cluster(), bucket, target)) {
+            MirrorCopy.Report report = copy.restoreWithAdvice(options, findings::add, warnings::add)
+                    .report();
+            assertThat(report.isClean()).as("%s", findings).isTrue();
+        }
+        return warnings.toString();
+    }
+
+    private static Target targetWith(KeplerTestCluster offsite, String... buckets) throws IOException {
+        for (String bucket : buckets) {
+            offsite.cluster()
+                    .createBucket(bucket, BucketSettings.DEFAULTS.withVersioning(BucketSettings.Versioning.ON));
+        }
+        return Target.s3(
+                "offsite",
+                offsite.s3().endpoint().toString(),
+                offsite.s3().keyId(),
+                offsite.s3().secret());
+    }
+
+    private static void awaitCopy(KeplerTestCluster offsite, String bucket, String key) {
+        await().atMost(PATIENCE).until(() -> offsite.cluster().bucket(bucket).exists(key));
+    }
+
     private static void awaitMirrors(KeplerNode node) {
         await().atMost(PATIENCE)
                 .until(() -> node.cluster().admin().mirrors().list().stream()
@@ -121,12 +241,16 @@ class BackupByHandTest {
     }
 
     private KeplerNode start(String name, Target target, String backup) throws Exception {
+        return start(name, target, backup, List.of("files"));
+    }
+
+    private KeplerNode start(String name, Target target, String backup, List<String> buckets) throws Exception {
         KeplerNode node = KeplerNode.start(KeplerOptions.builder()
                 .dataDirectory(directory.resolve(name))
                 .gossipPort(0)
                 .transferPort(0)
                 .clusterSecret("5b1d0c9e7f3a48b6a2c4d8e0f1739a6b5c7d2e90")
-                .buckets(List.of("files"))
+                .buckets(buckets)
                 .targets(List.of(target))
                 .backup(backup)
                 .build());

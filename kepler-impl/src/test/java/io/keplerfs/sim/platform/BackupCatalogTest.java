@@ -7,11 +7,14 @@ import io.keplerfs.DeleteOptions;
 import io.keplerfs.FileVersion;
 import io.keplerfs.admin.AccessKeyOptions;
 import io.keplerfs.admin.AccessKeys;
+import io.keplerfs.admin.FollowerStatus;
 import io.keplerfs.admin.MirrorOptions;
 import io.keplerfs.admin.Quota;
 import io.keplerfs.backup.site.SiteKeys;
+import io.keplerfs.cluster.view.release.Release;
 import io.keplerfs.sim.platform.InstanceBackup.Settings;
 import io.keplerfs.sim.platform.PlatformPlan.Step;
+import io.keplerfs.sim.whole.OldFormats;
 import io.keplerfs.sim.whole.World;
 import java.io.IOException;
 import java.time.Duration;
@@ -127,6 +130,89 @@ class BackupCatalogTest {
                             run, copies -> List.of(copies.exists(REPORTS + "old"), copies.exists(REPORTS + "new"))))
                     .containsExactly(false, true);
             assertThat(any(run).askForHealth().reason()).doesNotContain("stopped");
+        });
+    }
+
+    @Test
+    void aBucketBelowTheRootGetsItsMirrorWhenTheLastReleaseHasGone() {
+        PlatformPlan plan = temporary();
+        plan.release = OldFormats.LAST_RELEASE;
+        PlatformRun.check(plan, run -> {
+            CatalogScenes scenes = new CatalogScenes(run);
+            addReportsAndAKey(run);
+            plan.release = Release.THIS;
+            Instance added = run.platform.start();
+            run.world.pass(CatalogScenes.SAVED_WITHIN);
+
+            assertThat(mirroredBuckets(run)).containsExactly(World.BUCKET);
+            assertThat(added.isReady()).as(added::describe).isTrue();
+            assertThat(added.askForHealth().reason()).contains("the buckets [reports] have no backup until");
+            added.await(added.serve(cluster -> cluster.bucket("reports").putAsync("new", new byte[1])));
+
+            run.platform.stop(added);
+            run.world.pass(CatalogScenes.SAVED_WITHIN);
+            new Pipeline(run, Step.of(Scene.START_FIRST, 1)).play();
+            run.world.pass(CatalogScenes.SAVED_WITHIN);
+
+            assertThat(hasCopy(run, "old") && hasCopy(run, "new")).isTrue();
+            assertThat(any(run).askForHealth().reason()).doesNotContain("no backup");
+            scenes.recreateAndCompare();
+        });
+    }
+
+    private static List<String> mirroredBuckets(PlatformRun run) {
+        return new CatalogScenes(run)
+                .ask(cluster -> cluster.admin().mirrors().list().stream()
+                        .map(FollowerStatus::bucket)
+                        .toList());
+    }
+
+    private static boolean hasCopy(PlatformRun run, String report) {
+        return atTarget(run, copies -> copies.exists(REPORTS + report));
+    }
+
+    @Test
+    void aDeletedBucketLeavesNoCurrentCopyAndNoStatus() {
+        PlatformRun.check(lasting(), run -> {
+            CatalogScenes scenes = new CatalogScenes(run);
+            addReportsAndAKey(run);
+            scenes.ask(cluster -> {
+                cluster.admin().mirrors().pause("reports", "offsite");
+                CatalogScenes.delete(cluster, "reports");
+                return true;
+            });
+            run.world.pass(CatalogScenes.SAVED_WITHIN);
+
+            assertThat(hasCopy(run, "old")).isFalse();
+            assertThat(mirroredBuckets(run)).containsExactly(World.BUCKET);
+
+            scenes.ask(cluster -> cluster.createBucket("reports").put("new", new byte[1]));
+            run.world.pass(CatalogScenes.SAVED_WITHIN);
+            assertThat(hasCopy(run, "new")).isTrue();
+        });
+    }
+
+    @Test
+    void theCopiesOfAMirrorWithoutDeletesOutlastItsBucketAndEachNamesake() {
+        PlatformRun.check(lasting(), run -> {
+            CatalogScenes scenes = new CatalogScenes(run);
+            addReportsAndAKey(run);
+            scenes.ask(cluster -> cluster.admin()
+                    .mirrors()
+                    .add("reports", "offsite", MirrorOptions.defaults().withDeletes(false)));
+            for (int namesake = 0; namesake < 2; namesake++) {
+                run.world.pass(CatalogScenes.SAVED_WITHIN);
+                scenes.ask(cluster -> {
+                    CatalogScenes.delete(cluster, "reports");
+                    return true;
+                });
+                run.world.pass(CatalogScenes.SAVED_WITHIN);
+                scenes.ask(cluster -> cluster.createBucket("reports"));
+                run.world.pass(CatalogScenes.SAVED_WITHIN);
+
+                assertThat(hasCopy(run, "old")).isTrue();
+                assertThat(any(run).askForHealth().reason()).contains("the mirror of reports to offsite is stopped");
+            }
         });
     }
 

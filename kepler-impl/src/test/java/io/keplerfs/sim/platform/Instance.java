@@ -97,6 +97,7 @@ final class Instance extends WholeNode {
         JdbcSeeds provider = VirtualSeeds.of(database.newPool(), "shop", world.loop::nowNanos);
         provider.nodeStarts(options, gossipAddress());
         seeds = new SimSeeds(provider);
+        release = run.plan.release;
         retention = RetentionTimes.of(options.collectAfter(), options.trashRetention());
         storeWrapper = disk -> volume = new Volume(run.platform, disk);
     }

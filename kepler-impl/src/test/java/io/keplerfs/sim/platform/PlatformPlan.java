@@ -1,5 +1,6 @@
 package io.keplerfs.sim.platform;
 
+import io.keplerfs.cluster.view.release.Release;
 import io.keplerfs.sim.whole.World;
 import io.keplerfs.values.Disks;
 import java.time.Duration;
@@ -64,6 +65,9 @@ final class PlatformPlan {
 
     /** Whether the application names a target as its backup. */
     boolean hasBackup;
+
+    /** What the instances announce that start from now on. */
+    Release release = Release.THIS;
 
     /** Whether the {@link Archive} writes before each "Recreate" that restores, and compares afterwards. */
     boolean hasArchive;
