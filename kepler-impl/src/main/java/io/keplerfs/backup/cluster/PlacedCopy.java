@@ -9,6 +9,7 @@ import io.keplerfs.admin.BackupProgress;
 import io.keplerfs.admin.MirrorCopy;
 import io.keplerfs.backup.cluster.BackupHome.Seen;
 import io.keplerfs.backup.config.ClusterConfig;
+import io.keplerfs.backup.restore.SiteCopy;
 import io.keplerfs.backup.site.SitePlace;
 import io.keplerfs.backup.site.StoredPlace;
 import io.keplerfs.follow.targets.TargetDownException;
@@ -245,6 +246,7 @@ public final class PlacedCopy implements InnerCopy {
     }
 
     private void adopt(boolean force, OfBucket bucket) throws IOException {
+        SiteCopy.requireBucket(search.cluster, search.bucket, search.link);
         Place found = search.place();
         if (found.home.isEmpty()) {
             bucket.adopt();

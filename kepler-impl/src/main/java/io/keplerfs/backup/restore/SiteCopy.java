@@ -1,5 +1,6 @@
 package io.keplerfs.backup.restore;
 
+import com.google.errorprone.annotations.CanIgnoreReturnValue;
 import io.keplerfs.BucketInfo;
 import io.keplerfs.BucketSettings;
 import io.keplerfs.ForbiddenException;
@@ -366,6 +367,12 @@ public final class SiteCopy implements InnerCopy {
     }
 
     private BucketInfo source() throws IOException {
+        return requireBucket(cluster, bucket, link);
+    }
+
+    /** Fails with an advice if the cluster lacks the bucket. */
+    @CanIgnoreReturnValue
+    public static BucketInfo requireBucket(KeplerCluster cluster, String bucket, TargetLink link) throws IOException {
         try {
             return cluster.bucketInfo(bucket);
         } catch (NotFoundException absent) {
