@@ -72,7 +72,8 @@ final class FirstPass {
     private String describe(Set<String> buckets) {
         return "the disks are temporary, and the backup at target '" + sender.target()
                 + "' has not ended its first pass over the buckets "
-                + buckets.stream().limit(MOST_NAMED).toList() + ". 'kepler mirror list' shows its progress";
+                + buckets.stream().limit(MOST_NAMED).toList()
+                + ", or has refused files of them. 'kepler mirror list' shows both";
     }
 
     private CompletableFuture<Set<String>> unfinished() {
@@ -84,12 +85,19 @@ final class FirstPass {
                                 .filter(backup.plan()::covers)
                                 .toList(),
                         bucket -> needsNoPass(bucket).thenApply(isDone -> isDone || left.add(bucket))))
-                .thenCompose(asked -> left.isEmpty() ? completedFuture(List.<FollowerStatus>of()) : followers.get())
+                .thenCompose(asked -> followers.get())
                 .thenApply(mirrors -> {
-                    mirrors.stream()
-                            .filter(mirror -> mirror.target().equals(sender.target())
-                                    && mirror.lag().isPresent())
-                            .forEach(mirror -> left.remove(mirror.bucket()));
+                    for (FollowerStatus mirror : mirrors) {
+                        if (!mirror.target().equals(sender.target())
+                                || !backup.plan().covers(mirror.bucket())) {
+                            continue;
+                        }
+                        if (mirror.failedKeys() > 0) {
+                            left.add(mirror.bucket());
+                        } else if (mirror.lag().isPresent()) {
+                            left.remove(mirror.bucket());
+                        }
+                    }
                     return left;
                 });
     }

@@ -414,4 +414,30 @@ class SavedWritesTest {
             assertThat(copyOf(run, key)).isPresent();
         });
     }
+
+    @Test
+    void aClusterThatChangesToTemporaryDisksWaitsForAFileThatTheTargetRefuses() {
+        PlatformPlan plan = temporary();
+        plan.hasBackup = false;
+        plan.keepsDisks = true;
+        PlatformRun.check(plan, run -> {
+            String key = run.traffic.putOne();
+            run.traffic.pause();
+            run.offsite().refused.add(key);
+            plan.hasBackup = true;
+            plan.keepsDisks = false;
+
+            Instance added = run.platform.start();
+            run.world.pass(Duration.ofSeconds(60));
+            assertThat(added.isReady()).isFalse();
+            assertThat(added.askForHealth().reason()).contains("[files]", "refused");
+
+            run.offsite().refused.clear();
+            new CatalogScenes(run).ask(cluster -> cluster.admin().mirrors().resume(World.BUCKET, "offsite"));
+            assertThat(run.world.becomesTrue(added::isReady, Duration.ofMinutes(2)))
+                    .as(added::describe)
+                    .isTrue();
+            assertThat(copyOf(run, key)).isPresent();
+        });
+    }
 }
