@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import io.keplerfs.Bucket;
 import io.keplerfs.BucketInfo;
 import io.keplerfs.BucketSettings;
 import io.keplerfs.GetOptions;
@@ -81,6 +82,45 @@ class BackupPropertyTest {
                 .withPropertyValues("kepler.disks=" + disks, "kepler." + property)
                 .run(context -> assertThat(Applications.analysis(context.getStartupFailure()))
                         .contains(message, "kepler.bind-host", "kepler.discovery-loopback"));
+    }
+
+    @Test
+    @Tag("long")
+    void anInstanceWithANewDatabaseRestoresOnlyAfterTheActuatorsAdopt() throws Exception {
+        try (KeplerTestCluster offsite = offsite("files")) {
+            for (boolean isFirst : List.of(true, false)) {
+                application(
+                                offsite.s3().endpoint().toString(),
+                                offsite.s3().keyId(),
+                                offsite.s3().secret())
+                        .withBean(DataSource.class, BackupPropertyTest::database)
+                        .withPropertyValues(
+                                "kepler.discovery=jdbc",
+                                "kepler.discovery-name=shop",
+                                "kepler.discovery-loopback=true",
+                                "kepler.discovery-create-table=true")
+                        .withPropertyValues(
+                                "management.endpoints.web.exposure.include=kepler",
+                                "management.endpoint.kepler.access=unrestricted")
+                        .run(context -> {
+                            KeplerNode node = context.getBean(KeplerNode.class);
+                            if (!isFirst) {
+                                await().atMost(PATIENCE)
+                                        .until(() -> node.health().reason().contains("adopt"));
+                                assertThat(context.getBean(KeplerEndpoint.class)
+                                                .change("backup", "adopt", null, null, null, null, null)
+                                                .getStatus())
+                                        .isEqualTo(200);
+                            }
+                            assertThat(node.awaitReady(PATIENCE)).isTrue();
+                            Bucket files = node.cluster().bucket("files");
+                            if (isFirst) {
+                                files.put("a", new byte[2]);
+                            }
+                            assertThat(files.get("a")).hasSize(2);
+                        });
+            }
+        }
     }
 
     @Test
