@@ -123,10 +123,11 @@ public final class Mirroring {
      */
     public CompletableFuture<NodeHealth> addTo(NodeHealth own, boolean withCauses) {
         // Without a majority, health would only advise to bring the other outdated disks back.
-        Optional<String> outdated = backup.flatMap(NodeBackup::reasonToRefuseCalls)
-                .filter(why -> !own.reason().contains(why));
+        Optional<String> outdated =
+                backup.flatMap(NodeBackup::reasonToRefuseCalls).filter(why -> own.live());
         if (outdated.isPresent()) {
-            return CompletableFuture.completedFuture(MirrorHealth.addTo(own, List.of(outdated.get())));
+            return CompletableFuture.completedFuture(
+                    new NodeHealth(true, false, own.writableShare(), own.redundant(), outdated.get(), ""));
         } else if (!own.live()
                 || targets.byName().isEmpty()
                 || backup.filter(NodeBackup::keepsCallsOut).isPresent()) {
