@@ -4,12 +4,8 @@ import io.keplerfs.KeplerOptions;
 import io.keplerfs.values.Disks;
 import io.keplerfs.values.Target;
 import java.io.IOException;
-import java.io.InputStream;
-import java.io.OutputStream;
 import java.net.DatagramSocket;
 import java.net.InetAddress;
-import java.net.ServerSocket;
-import java.net.Socket;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
@@ -24,8 +20,6 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.ThreadLocalRandom;
-import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.IntStream;
 
 /**
@@ -39,7 +33,6 @@ public final class SavedWrites {
     private static final int FILE_BYTES = 4096;
     private static final InetAddress LOOPBACK = InetAddress.getLoopbackAddress();
     private static final ExecutorService THREADS = Executors.newCachedThreadPool();
-    private static final AtomicLong REQUESTS = new AtomicLong();
 
     private interface Side {
         void put(int writer, String key, byte[] content) throws Exception;
@@ -58,7 +51,8 @@ public final class SavedWrites {
     }
 
     private static void measure(String[] arguments) throws Exception {
-        String url = startRelay(Integer.parseInt(arguments[0]), Long.parseLong(arguments[3]));
+        DelayingRelay relay = DelayingRelay.start(Integer.parseInt(arguments[0]), Long.parseLong(arguments[3]));
+        String url = relay.url();
         List<Bucket> buckets =
                 startNodes(Integer.parseInt(arguments[4]), Target.s3("offsite", url, arguments[1], arguments[2]));
         Side kepler =
@@ -77,16 +71,16 @@ public final class SavedWrites {
         };
 
         Duration step = Duration.ofSeconds(Long.parseLong(arguments[6]));
-        run("warm-up", direct, step.dividedBy(2));
-        run("warm-up", kepler, step.multipliedBy(6));
+        run(relay, "warm-up", direct, step.dividedBy(2));
+        run(relay, "warm-up", kepler, step.multipliedBy(6));
         for (int round = Integer.parseInt(arguments[5]); round > 0; round--) {
-            run("direct", direct, step);
-            run("kepler", kepler, step);
+            run(relay, "direct", direct, step);
+            run(relay, "kepler", kepler, step);
         }
     }
 
-    private static void run(String name, Side side, Duration time) throws Exception {
-        long requestsBefore = REQUESTS.get();
+    private static void run(DelayingRelay relay, String name, Side side, Duration time) throws Exception {
+        long requestsBefore = relay.requests();
         long beganNanos = System.nanoTime();
         List<Callable<Long>> writers = IntStream.range(0, WRITERS)
                 .<Callable<Long>>mapToObj(writer -> () -> {
@@ -107,7 +101,7 @@ public final class SavedWrites {
         double seconds = (System.nanoTime() - beganNanos) / 1e9;
         // The mirror then writes its index, which must not slow the other side.
         Thread.sleep(500);
-        System.out.println(name + " " + puts / seconds + " " + (double) (REQUESTS.get() - requestsBefore) / puts);
+        System.out.println(name + " " + puts / seconds + " " + (double) (relay.requests() - requestsBefore) / puts);
     }
 
     private static List<Bucket> startNodes(int count, Target target) throws Exception {
@@ -148,41 +142,5 @@ public final class SavedWrites {
             buckets.add(started.get());
         }
         return buckets;
-    }
-
-    /** Returns its URL. */
-    private static String startRelay(int port, long delayMillis) throws IOException {
-        ServerSocket relay = new ServerSocket(0, 500, LOOPBACK);
-        Callable<Void> accepting = () -> {
-            while (true) {
-                Socket client = relay.accept();
-                Socket target = new Socket(LOOPBACK, port);
-                AtomicBoolean hasAsked = new AtomicBoolean();
-                THREADS.execute(() -> forward(client, target, () -> hasAsked.getAndSet(true)));
-                THREADS.execute(() -> forward(target, client, () -> {
-                    if (hasAsked.getAndSet(false)) {
-                        REQUESTS.incrementAndGet();
-                        Thread.sleep(delayMillis);
-                    }
-                    return true;
-                }));
-            }
-        };
-        var unused = THREADS.submit(accepting);
-        return "http://127.0.0.1:" + relay.getLocalPort();
-    }
-
-    private static void forward(Socket from, Socket to, Callable<Boolean> beforeEachBlock) {
-        try (InputStream in = from.getInputStream();
-                OutputStream out = to.getOutputStream()) {
-            to.setTcpNoDelay(true);
-            byte[] block = new byte[64 << 10];
-            for (int count = in.read(block); count > 0; count = in.read(block)) {
-                beforeEachBlock.call();
-                out.write(block, 0, count);
-            }
-        } catch (Exception closed) {
-            // Either side may end an idle connection, and a put that fails ends the run.
-        }
     }
 }
