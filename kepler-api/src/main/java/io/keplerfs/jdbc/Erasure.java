@@ -7,7 +7,9 @@ import io.keplerfs.FileInfo;
 import io.keplerfs.FileVersion;
 import io.keplerfs.KeplerException;
 import io.keplerfs.ListOptions;
+import io.keplerfs.UnavailableException;
 import io.keplerfs.VersionPage;
+import io.keplerfs.inner.Variants;
 import io.keplerfs.jdbc.SweepReport.Count;
 import io.keplerfs.values.VersionId;
 import java.time.Instant;
@@ -32,12 +34,17 @@ import java.util.function.Predicate;
  * otherwise                                it is deleted
  * </pre>
  *
+ * <p>Then it deletes the {@link Variants} there whose originals are no longer in the bucket.
+ *
  * <p>Only a <i>confirmed</i> order acts: it is committed, of the query of this sweep, and its files were not restored by hand. Others are reported.
  *
  * <p>A copy in the trash has the time of its move, which does not tell when its file was written. So no sweep moves a file that a committed
  * order {@linkplain #awaits awaits}, and a later upload cannot get into the trash while the order would take it from there.
  */
 final class Erasure {
+    /** The first finds the reservations, the second the variants that have replaced some of them, and the third nothing. */
+    private static final int MOST_LISTINGS_OF_VARIANTS = 3;
+
     private final SweepSettings settings;
     private final ErasureOrder order;
     private final Predicate<String> scope;
@@ -95,6 +102,9 @@ final class Erasure {
                 }
                 walk(bucket, order.targetFolder(), keys);
             }
+            if (isConfirmed && !isDryRun) {
+                eraseVariants();
+            }
             conclude();
         } catch (KeplerException failure) {
             tally.fail("erased", order.target(), failure);
@@ -102,6 +112,25 @@ final class Erasure {
         erased.removeAll(left);
         erased.forEach(key -> tally.add(Count.ERASED, key));
         held.forEach(key -> tally.add(Count.HELD, key));
+    }
+
+    /**
+     * The originals have left the bucket, so no further making can reserve its place. One that has done so before may still fill it between
+     * the listing and the delete. So only a listing without an outdated variant proves that none is left.
+     */
+    private void eraseVariants() throws KeplerException {
+        Variants variants = new Variants(settings.cluster(), settings.path().bucket());
+        for (int listing = 0; listing < MOST_LISTINGS_OF_VARIANTS; listing++) {
+            Variants.Cleanup cleanup = variants.cleanup(order.target());
+            while (!cleanup.isDone()) {
+                claim.keep(false);
+                cleanup.step();
+            }
+            if (!cleanup.hasFoundAny()) {
+                return;
+            }
+        }
+        throw new UnavailableException("its variants keep changing");
     }
 
     private boolean isRepeatedBy(Erasure other) {

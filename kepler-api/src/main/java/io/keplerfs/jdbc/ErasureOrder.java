@@ -8,6 +8,7 @@ import io.keplerfs.NotFoundException;
 import io.keplerfs.Notes;
 import io.keplerfs.PreconditionFailedException;
 import io.keplerfs.PutOptions;
+import io.keplerfs.inner.TrashBucket;
 import io.keplerfs.inner.UploadPath;
 import io.keplerfs.text.Excerpt;
 import java.time.Duration;
@@ -53,7 +54,7 @@ record ErasureOrder(FileInfo file) {
                     "cannot erase '" + Excerpt.of(UploadPath.withoutName(target)) + "'. Name a key or a folder below "
                             + path + ", without the bucket, such as " + path.prefix() + "42/");
         }
-        UploadTrash.prepare(settings.cluster(), path);
+        TrashBucket.prepare(settings.cluster(), path);
         PutOptions options = PutOptions.ifAbsent()
                 .withNotes(Notes.NONE
                         .with("prefix", path.prefix())

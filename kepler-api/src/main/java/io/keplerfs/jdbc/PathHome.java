@@ -6,6 +6,7 @@ import io.keplerfs.NotFoundException;
 import io.keplerfs.UnavailableException;
 import io.keplerfs.inner.SweptPath;
 import io.keplerfs.inner.SweptPath.FirstRows;
+import io.keplerfs.inner.TrashBucket;
 import io.keplerfs.inner.UploadPath;
 import java.sql.SQLException;
 import java.util.LinkedHashSet;
@@ -115,7 +116,7 @@ final class PathHome {
     }
 
     private void mark(StoredKeys mark) throws KeplerException {
-        UploadTrash.prepare(settings.cluster(), path);
+        TrashBucket.prepare(settings.cluster(), path);
         mark.add(KeysInUse.of(List.of(path.prefix())));
     }
 

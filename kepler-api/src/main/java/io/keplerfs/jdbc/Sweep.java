@@ -7,6 +7,7 @@ import io.keplerfs.ListOptions;
 import io.keplerfs.ListPage;
 import io.keplerfs.NotFoundException;
 import io.keplerfs.inner.UploadPath;
+import io.keplerfs.inner.Variants;
 import io.keplerfs.jdbc.SweepReport.Count;
 import java.time.Duration;
 import java.time.Instant;
@@ -149,6 +150,9 @@ final class Sweep {
             if (kind.isWholeSweep() && keepsLedger) {
                 // A key that has neither a row nor a file is of no more use.
                 var unused = write(() -> ledger.replaceWith(KeysInUse.union(List.of(keys, seen.marked()))));
+            }
+            if (kind.isWholeSweep() && kind != Kind.DRY_RUN) {
+                removeOutdatedVariants();
             }
         } catch (UnreadableKeysException failure) {
             tally.stopBecause("the keys in use could not be read: " + failure.getMessage());
@@ -357,6 +361,16 @@ final class Sweep {
             if (!UploadPath.isPossibleKey(key) || !(places.trash.exists(key) || places.files.exists(key))) {
                 tally.add(Count.MISSING, key);
             }
+        }
+    }
+
+    /** It needs no trust in the keys, because it asks only whether the originals are still in the bucket. */
+    private void removeOutdatedVariants() throws KeplerException, InterruptedException {
+        Variants.Cleanup cleanup = new Variants(settings.cluster(), path.bucket()).cleanup(path.prefix());
+        while (!cleanup.isDone()) {
+            Instant asked = clock.now();
+            cleanup.step();
+            rest(asked);
         }
     }
 

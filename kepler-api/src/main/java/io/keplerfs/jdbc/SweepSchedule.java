@@ -6,6 +6,7 @@ import io.keplerfs.KeplerException;
 import io.keplerfs.NotFoundException;
 import io.keplerfs.UnavailableException;
 import io.keplerfs.inner.SweptPath;
+import io.keplerfs.inner.TrashBucket;
 import io.keplerfs.inner.UploadPath;
 import io.keplerfs.text.Escapes;
 import java.lang.System.Logger.Level;
@@ -88,7 +89,7 @@ final class SweepSchedule {
 
     /** The reading that follows merges the pieces of such calls. */
     void addToLedger(Collection<String> keys) throws KeplerException {
-        UploadTrash.prepare(settings.cluster(), settings.path());
+        TrashBucket.prepare(settings.cluster(), settings.path());
         StoredKeys.ledger(settings).add(KeysInUse.of(keys));
         requestReading();
     }

@@ -8,6 +8,7 @@ import io.keplerfs.NotFoundException;
 import io.keplerfs.Notes;
 import io.keplerfs.PreconditionFailedException;
 import io.keplerfs.PutOptions;
+import io.keplerfs.inner.TrashBucket;
 import io.keplerfs.inner.UploadPath;
 import java.time.Duration;
 import java.time.Instant;
@@ -45,7 +46,7 @@ final class SweepTurns {
 
     /** Claims the path, runs the work, and stores its outcome. Empty if another instance was faster. */
     Optional<SweepReport> run(Seen seen, Sweep.Kind kind) throws KeplerException, InterruptedException {
-        UploadTrash.prepare(settings.cluster(), path);
+        TrashBucket.prepare(settings.cluster(), path);
         Turn turn = new Turn(seen);
         Instant byCluster;
         try {

@@ -1,7 +1,6 @@
 package io.keplerfs.jdbc;
 
 import io.keplerfs.Bucket;
-import io.keplerfs.BucketSettings;
 import io.keplerfs.Copy;
 import io.keplerfs.CopyAccess;
 import io.keplerfs.CopyResult;
@@ -23,7 +22,6 @@ import io.keplerfs.PutOptions;
 import io.keplerfs.Waiting;
 import io.keplerfs.inner.Trait;
 import io.keplerfs.inner.UploadPath;
-import io.keplerfs.text.S3Notes;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
@@ -53,10 +51,6 @@ import java.util.function.Predicate;
  * delete that races with a move either removes the copy, or makes it fail. Anybody may remove a reservation.
  */
 final class UploadTrash {
-    /** A copy keeps its S3 grants for its return. This ownership takes their effect away meanwhile. */
-    private static final String IGNORES_GRANTS =
-            "<OwnershipControls><Rule><ObjectOwnership>BucketOwnerEnforced</ObjectOwnership></Rule></OwnershipControls>";
-
     /** Learns what could not be done to a file, and why. */
     interface Failures {
         void add(String action, String key, Exception cause);
@@ -76,42 +70,6 @@ final class UploadTrash {
         this.files = cluster.bucket(path.bucket());
         this.trash = cluster.bucket(path.trash());
         this.failures = failures;
-    }
-
-    /** Creates the trash unless it exists, and gives it the encryption that its bucket has now. */
-    static void prepare(KeplerCluster cluster, UploadPath path) throws KeplerException {
-        String encryption = cluster.bucketInfo(path.bucket()).settings().notes().getOrDefault(S3Notes.ENCRYPTION, "");
-        try {
-            BucketSettings present = settingsOfTrash(cluster, path, encryption);
-            if (!path.bucket().equals(present.notes().get(UploadPath.TRASH_MARK))) {
-                throw new PreconditionFailedException("the bucket " + path.trash()
-                        + " was not made by a sweep, so others may read it. Move its files elsewhere, and delete it");
-            } else if (!present.equals(withGuards(present, encryption))) {
-                cluster.changeBucket(path.trash(), settings -> withGuards(settings, encryption));
-            }
-        } catch (ForbiddenException refused) {
-            throw new ForbiddenException(
-                    "the sweep cannot set up its trash. An access key needs read, write and buckets for " + path.trash()
-                            + ": " + refused.getMessage(),
-                    refused);
-        }
-    }
-
-    private static BucketSettings settingsOfTrash(KeplerCluster cluster, UploadPath path, String encryption)
-            throws KeplerException {
-        try {
-            return cluster.bucketInfo(path.trash()).settings();
-        } catch (NotFoundException first) {
-            BucketSettings marked = BucketSettings.DEFAULTS.withNote(UploadPath.TRASH_MARK, path.bucket());
-            return cluster.createBucket(path.trash(), withGuards(marked, encryption))
-                    .settings();
-        }
-    }
-
-    /** A trash stays encrypted, also if its bucket does not. */
-    private static BucketSettings withGuards(BucketSettings settings, String encryption) {
-        BucketSettings closed = settings.withNote(S3Notes.OWNERSHIP, IGNORES_GRANTS);
-        return encryption.isEmpty() ? closed : closed.withNote(S3Notes.ENCRYPTION, encryption);
     }
 
     /** Whether the path has any file, in the bucket or in the trash. */

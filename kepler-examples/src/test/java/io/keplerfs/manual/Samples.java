@@ -62,6 +62,7 @@ final class Samples {
             import java.security.*; import java.nio.charset.StandardCharsets; import javax.crypto.*; import javax.crypto.spec.*;
             import javax.sql.DataSource; import org.junit.jupiter.api.Test; import org.junit.jupiter.api.BeforeAll;
             import org.springframework.boot.test.context.SpringBootTest; import org.springframework.context.annotation.*;
+            import org.springframework.core.io.Resource; import org.springframework.http.ResponseEntity;
             import org.springframework.http.RequestEntity; import org.springframework.jdbc.core.simple.JdbcClient;
             import org.springframework.jdbc.datasource.*; import org.springframework.mock.web.MockMultipartFile;
             import org.springframework.test.annotation.DirtiesContext; import org.springframework.test.context.*;

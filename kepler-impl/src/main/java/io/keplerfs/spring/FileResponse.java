@@ -4,12 +4,12 @@ import com.google.common.collect.Maps;
 import io.keplerfs.FileInfo;
 import io.keplerfs.FileSnapshot;
 import io.keplerfs.HttpAnswer;
+import io.keplerfs.spring.serving.UserErrors;
 import java.io.InputStream;
 import java.util.List;
 import java.util.Map;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
-import org.jspecify.annotations.Nullable;
 import org.springframework.core.io.AbstractResource;
 import org.springframework.core.io.InputStreamResource;
 import org.springframework.core.io.Resource;
@@ -35,11 +35,10 @@ final class FileResponse {
     private final FileInfo file;
     private final HttpHeaders request;
     private final boolean isHead;
-    private final @Nullable String disposition;
+    private final DownloadOptions options;
 
-    /** @param disposition replaces the Content-Disposition of the file, unless it is null */
-    FileResponse(FileSnapshot snapshot, RequestEntity<?> request, @Nullable String disposition) {
-        this.disposition = disposition;
+    FileResponse(FileSnapshot snapshot, DownloadOptions options, RequestEntity<?> request) {
+        this.options = options;
         this.snapshot = snapshot;
         this.file = snapshot.info();
         this.request = request.getHeaders();
@@ -49,12 +48,15 @@ final class FileResponse {
     ResponseEntity<Resource> build() {
         HttpAnswer answer = HttpAnswer.of(snapshot, isHead ? "HEAD" : "GET", request::getFirst);
         if (answer.status() >= HttpStatus.MULTIPLE_CHOICES.value()) {
+            Map<String, String> headers = answer.status() == HttpStatus.NOT_MODIFIED.value()
+                    ? options.applyTo(answer.headers(), file)
+                    : answer.headers();
             return ResponseEntity.status(answer.status())
-                    .headers(headersOf(answer.headers()))
+                    .headers(headersOf(headers))
                     .build();
         }
         Map<String, String> ofWholeFile =
-                HttpAnswer.of(snapshot, "HEAD", name -> null).headers();
+                options.applyTo(HttpAnswer.of(snapshot, "HEAD", name -> null).headers(), file);
         if (isHead) {
             return ResponseEntity.ok().headers(headersOf(ofWholeFile)).build();
         } else if (answer.status() == HttpStatus.PARTIAL_CONTENT.value() && canCut()) {
@@ -62,7 +64,11 @@ final class FileResponse {
                     .headers(headersOf(without(HttpHeaders.CONTENT_LENGTH, ofWholeFile)))
                     .body(new Content());
         }
-        return ResponseEntity.ok().headers(headersOf(ofWholeFile)).body(new InputStreamResource(snapshot::stream));
+        return ResponseEntity.ok().headers(headersOf(ofWholeFile)).body(new InputStreamResource(this::openBody));
+    }
+
+    private InputStream openBody() {
+        return UserErrors.concealing(snapshot.stream());
     }
 
     /** HttpHeaders.remove has another signature in Spring 7 than in 6. */
@@ -73,9 +79,6 @@ final class FileResponse {
     private HttpHeaders headersOf(Map<String, String> values) {
         HttpHeaders headers = new HttpHeaders();
         values.forEach(headers::set);
-        if (disposition != null && values.containsKey(HttpHeaders.CONTENT_DISPOSITION)) {
-            headers.set(HttpHeaders.CONTENT_DISPOSITION, disposition);
-        }
         // Spring checks the date once more, although If-Match overrules it. It cannot without Last-Modified.
         long unmodifiedSince = request.getIfUnmodifiedSince();
         if (unmodifiedSince >= 0 && headers.getLastModified() > unmodifiedSince) {
@@ -134,7 +137,7 @@ final class FileResponse {
     private final class Content extends AbstractResource {
         @Override
         public InputStream getInputStream() {
-            return snapshot.stream();
+            return openBody();
         }
 
         @Override

@@ -7,6 +7,7 @@ import io.keplerfs.KeplerException;
 import io.keplerfs.NotFoundException;
 import io.keplerfs.PreconditionFailedException;
 import io.keplerfs.UnavailableException;
+import io.keplerfs.spring.serving.UserErrors;
 import jakarta.servlet.http.HttpServletResponse;
 import java.io.FileNotFoundException;
 import java.io.UncheckedIOException;
@@ -77,7 +78,7 @@ final class KeplerExceptionHandler {
         if (!(cause instanceof KeplerException failure)) {
             throw thrown;
         }
-        ProblemDetail problem = describe(failure);
+        ProblemDetail problem = ProblemDetail.forStatusAndDetail(statusOf(failure), UserErrors.describe(failure));
         if (problem.getStatus() >= HttpStatus.INTERNAL_SERVER_ERROR.value()) {
             log.warn("a request ends with status {}: {}", problem.getStatus(), failure.toString());
         } else {
@@ -93,28 +94,21 @@ final class KeplerExceptionHandler {
         return response.body(problem);
     }
 
-    private static ProblemDetail describe(KeplerException failure) {
+    private static HttpStatus statusOf(KeplerException failure) {
         if (failure instanceof NotFoundException) {
-            return problem(HttpStatus.NOT_FOUND, "The file does not exist.");
+            return HttpStatus.NOT_FOUND;
         } else if (failure instanceof PreconditionFailedException) {
-            return problem(
-                    HttpStatus.PRECONDITION_FAILED, "The file is not in the expected state. Nothing was changed.");
+            return HttpStatus.PRECONDITION_FAILED;
         } else if (failure instanceof InvalidRequestException) {
-            return problem(HttpStatus.BAD_REQUEST, "The name of the file or another value is not allowed.");
+            return HttpStatus.BAD_REQUEST;
         } else if (failure instanceof IndeterminateException) {
-            return problem(HttpStatus.GATEWAY_TIMEOUT, "The change was not confirmed in time. It may still appear.");
+            return HttpStatus.GATEWAY_TIMEOUT;
         } else if (failure instanceof UnavailableException unavailable) {
-            return unavailable.isNoSpace()
-                    ? problem(HttpStatus.INSUFFICIENT_STORAGE, "There is no room for the file.")
-                    : problem(HttpStatus.SERVICE_UNAVAILABLE, "Files are not available now. Try again later.");
+            return unavailable.isNoSpace() ? HttpStatus.INSUFFICIENT_STORAGE : HttpStatus.SERVICE_UNAVAILABLE;
         } else if (failure instanceof ForbiddenException forbidden && forbidden.isQuotaExceeded()) {
-            return problem(HttpStatus.INSUFFICIENT_STORAGE, "There is no room for the file.");
+            return HttpStatus.INSUFFICIENT_STORAGE;
         }
         // A damaged file, or the key of the application lacks a right. Neither is the fault of the caller.
-        return problem(HttpStatus.INTERNAL_SERVER_ERROR, "The file cannot be read or written.");
-    }
-
-    private static ProblemDetail problem(HttpStatus status, String detail) {
-        return ProblemDetail.forStatusAndDetail(status, detail);
+        return HttpStatus.INTERNAL_SERVER_ERROR;
     }
 }

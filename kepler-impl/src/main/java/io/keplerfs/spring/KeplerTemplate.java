@@ -15,11 +15,14 @@ import io.keplerfs.admin.ClusterAdmin;
 import io.keplerfs.base.wire.FileNames;
 import io.keplerfs.inner.SweptPath;
 import io.keplerfs.inner.UploadPath;
+import io.keplerfs.spring.serving.UserErrors;
+import io.keplerfs.spring.serving.VariantMaker;
 import io.keplerfs.text.ContentHeaders;
 import io.keplerfs.text.Escapes;
 import io.keplerfs.values.ContentTypes;
 import java.io.IOException;
 import java.io.InputStream;
+import java.io.OutputStream;
 import java.io.UncheckedIOException;
 import java.net.URI;
 import java.time.Duration;
@@ -42,7 +45,7 @@ import org.springframework.util.ClassUtils;
 import org.springframework.web.multipart.MultipartFile;
 
 /**
- * Stores uploads, serves them and erases them. Thread-safe.
+ * Stores uploads, makes their variants, serves them and erases them. Thread-safe.
  *
  * <p>Call {@link #store} in the transaction that writes the row with the file's key, and set {@code kepler.uploads}. Then the rows decide
  * which files stay, and the application deletes none. See
@@ -51,14 +54,14 @@ import org.springframework.web.multipart.MultipartFile;
  * <p>It is a bean if the application has spring-web. Without that module, Spring cannot inspect this class, so call the constructor and
  * keep the object in a field.
  *
+ * <p>The message of a {@link KeplerException} from this class is fit for the users of the application. The cause and the log have the
+ * names of nodes and files.
+ *
  * <p>Its calls block. In WebFlux, make them on a scheduler for blocking work.
  */
 public class KeplerTemplate {
     /** An ending counts only if it names a known type, because any other may be a part of a person's name. */
     private static final Pattern ENDING = Pattern.compile("\\.[A-Za-z0-9]{1,12}\\z");
-
-    /** Common file systems allow no longer name. */
-    private static final int MAX_DOWNLOAD_NAME_BYTES = 255;
 
     /** A media type without wildcards that a put accepts. */
     private static final Pattern USABLE_TYPE = Pattern.compile("(?=[ -~]{1,255}$)[\\w.+-]+/[\\w!#$&^.+-]+ *(;.*)?");
@@ -70,10 +73,22 @@ public class KeplerTemplate {
     private static final Logger log = LoggerFactory.getLogger(KeplerTemplate.class);
 
     private final KeplerCluster cluster;
+    private final VariantMaker variants;
+
+    /** Makes the content of a {@linkplain #variant variant}. */
+    @FunctionalInterface
+    public interface VariantWriter {
+        /**
+         * Reads the original, and writes the whole variant, on the thread of the request. It need not close either stream, but must close or
+         * flush its own wrappers of {@code variant}.
+         */
+        void write(InputStream original, OutputStream variant) throws IOException;
+    }
 
     /** Does no I/O. */
     public KeplerTemplate(KeplerCluster cluster) {
         this.cluster = Objects.requireNonNull(cluster, "cluster");
+        this.variants = new VariantMaker(cluster);
     }
 
     /** Returns a bucket without checking that it exists. Does no I/O. */
@@ -95,7 +110,7 @@ public class KeplerTemplate {
         try (InputStream content = file.getInputStream()) {
             return storeStream(bucket, prefix, file.getOriginalFilename(), file.getContentType(), content);
         } catch (IOException failure) {
-            throw new UncheckedIOException(failure);
+            throw UserErrors.unchecked(failure);
         }
     }
 
@@ -121,7 +136,8 @@ public class KeplerTemplate {
                 ? PutOptions.defaults().withContentType(contentType.strip())
                 : PutOptions.defaults().withContentTypeOf("file" + ending);
         if (name != null && !name.isBlank()) {
-            options = options.withMetadata(ContentHeaders.FILE_NAME, FileNames.sanitize(name, MAX_DOWNLOAD_NAME_BYTES));
+            options =
+                    options.withMetadata(ContentHeaders.FILE_NAME, FileNames.sanitize(name, FileNames.MAX_NAME_BYTES));
         }
         try {
             requireRightCluster(bucket.name(), key);
@@ -132,7 +148,7 @@ public class KeplerTemplate {
             if (failure instanceof IndeterminateException) {
                 tellSweeper(bucket, key);
             }
-            throw new UncheckedIOException(failure);
+            throw UserErrors.unchecked(failure);
         }
     }
 
@@ -142,7 +158,7 @@ public class KeplerTemplate {
             Optional<UUID> id = sweeper.isPresent() ? sweeper.get().newId() : Optional.empty();
             return prefix + id.orElseGet(UUID::randomUUID) + ending;
         } catch (KeplerException failure) {
-            throw new UncheckedIOException(failure);
+            throw UserErrors.unchecked(failure);
         }
     }
 
@@ -191,7 +207,7 @@ public class KeplerTemplate {
         try {
             requireRightCluster(bucket.name(), key);
         } catch (KeplerException failure) {
-            throw new UncheckedIOException(failure);
+            throw UserErrors.unchecked(failure);
         }
         if (isInTransaction()) {
             TransactionFiles.current(KeplerTemplate::addToLedger).hasGivenUp(sweeper, key);
@@ -227,7 +243,7 @@ public class KeplerTemplate {
                 order.end(/* isCommit= */ true);
             }
         } catch (KeplerException failure) {
-            throw new UncheckedIOException(failure);
+            throw UserErrors.unchecked(failure);
         }
     }
 
@@ -289,11 +305,15 @@ public class KeplerTemplate {
      * the client mode. See {@link AccessKeys#signUpload}.
      */
     public URI signUpload(String bucket, String key, long maxBytes, Duration lifetime) throws KeplerException {
-        // The row of this upload may be committed already, and a new check would take it for a loss.
-        requireRightCluster(bucket, key, SweptPath.Verdict::decided);
-        URI link = ClusterAdmin.of(cluster).accessKeys().signUpload(bucket, key, maxBytes, lifetime);
-        SweptPath.find(cluster, bucket, key).ifPresent(KeplerTemplate::expectUpload);
-        return link;
+        try {
+            // The row of this upload may be committed already, and a new check would take it for a loss.
+            requireRightCluster(bucket, key, SweptPath.Verdict::decided);
+            URI link = ClusterAdmin.of(cluster).accessKeys().signUpload(bucket, key, maxBytes, lifetime);
+            SweptPath.find(cluster, bucket, key).ifPresent(KeplerTemplate::expectUpload);
+            return link;
+        } catch (KeplerException failure) {
+            throw UserErrors.conceal(failure);
+        }
     }
 
     /** The browser may never send the file. The link works without the mark, so a failure is only logged. */
@@ -321,7 +341,7 @@ public class KeplerTemplate {
      */
     public ResponseEntity<Resource> respond(Bucket bucket, String key, RequestEntity<?> request)
             throws KeplerException {
-        return new FileResponse(snapshot(bucket, key), request, null).build();
+        return respond(bucket, key, DownloadOptions.inline(), request);
     }
 
     /**
@@ -332,11 +352,52 @@ public class KeplerTemplate {
      */
     public ResponseEntity<Resource> respond(
             Bucket bucket, String key, RequestEntity<?> request, @Nullable String downloadName) throws KeplerException {
-        FileSnapshot file = snapshot(bucket, key);
-        String name = downloadName == null || downloadName.isBlank()
-                ? ContentHeaders.fileName(key, file.info().metadata())
-                : downloadName;
-        return new FileResponse(file, request, FileNames.attachment(name, MAX_DOWNLOAD_NAME_BYTES)).build();
+        return respond(bucket, key, DownloadOptions.attachment().withName(downloadName), request);
+    }
+
+    /** As {@link #respond(Bucket, String, RequestEntity)}, with a name for the file or a time for the cache of the browser. */
+    public ResponseEntity<Resource> respond(
+            Bucket bucket, String key, DownloadOptions options, RequestEntity<?> request) throws KeplerException {
+        try {
+            return respond(snapshot(bucket, key), options, request);
+        } catch (KeplerException failure) {
+            throw UserErrors.conceal(failure);
+        }
+    }
+
+    /** As {@link #respond(Bucket, String, RequestEntity)}, for a {@linkplain #variant variant} or any other snapshot. Does no I/O. */
+    public ResponseEntity<Resource> respond(FileSnapshot file, RequestEntity<?> request) {
+        return respond(file, DownloadOptions.inline(), request);
+    }
+
+    /** As {@link #respond(FileSnapshot, RequestEntity)}, with a name for the file or a time for the cache of the browser. */
+    public ResponseEntity<Resource> respond(FileSnapshot file, DownloadOptions options, RequestEntity<?> request) {
+        return new FileResponse(file, options, request).build();
+    }
+
+    /**
+     * Returns a <i>variant</i> of a file, such as its thumbnail. The first call makes and stores it. It belongs to the current version of
+     * its original, and goes when that is replaced, deleted, swept or erased. So store no key of it, and call this method for each use.
+     * See docs/java/downloads.md#variants.
+     *
+     * <p>Calls for the same variant wait for one making, and a template makes at most four variants at once. A call that has waited for
+     * 30 s fails as unavailable.
+     *
+     * @param key of the original
+     * @param name stands for the function, so change both together. It has up to 64 ASCII letters, digits, dots, hyphens and underscores.
+     *     An ending such as that of {@code thumb-200.jpg} gives the variant its type, which is otherwise that of the original. <b>Never take
+     *     it from a request,</b> because each name stores another variant
+     * @param writer must write between 1 byte and 32 MiB, which are held in memory. Instances that race may each run it
+     * @throws NotFoundException if the original does not exist
+     * @throws IOException also that of the function, whose other exceptions pass too. Nothing is stored then, and the next call tries again
+     */
+    public FileSnapshot variant(Bucket bucket, String key, String name, VariantWriter writer) throws IOException {
+        Objects.requireNonNull(writer, "writer");
+        try {
+            return variants.get(() -> snapshot(bucket, key), name, original -> out -> writer.write(original, out));
+        } catch (KeplerException failure) {
+            throw UserErrors.conceal(failure);
+        }
     }
 
     private FileSnapshot snapshot(Bucket bucket, String key) throws KeplerException {

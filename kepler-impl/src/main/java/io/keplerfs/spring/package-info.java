@@ -2,7 +2,7 @@
  * Runs a node or a remote client in a Spring Boot 3.5 or 4.x application. See docs/java/spring.md.
  *
  * <ul>
- *   <li>For applications: {@link KeplerTemplate}, {@link KeplerResource} and {@link KeplerOptionsCustomizer}.
+ *   <li>For applications: {@link KeplerTemplate} with {@link DownloadOptions}, {@link KeplerResource} and {@link KeplerOptionsCustomizer}.
  *   <li>Beans: {@link KeplerAutoConfiguration} imports one configuration for each optional library. {@code BucketCreation} and
  *       {@code ApplicationProgress} work at the start and at the end.
  *   <li>Properties: {@code KeplerProperties} reads them, {@code NodeProperties} makes the options of a node, and {@code

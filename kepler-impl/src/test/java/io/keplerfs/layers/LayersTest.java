@@ -97,7 +97,7 @@ class LayersTest {
             entry("files.content", "EmbeddedFileSnapshot"),
             entry("files.admission", "NodeBudget"),
             entry("files.context", "ApplicationCalls Backup CallContext CallGate CallWatcher NodeContext StartupWait"),
-            entry("files.expiry", "LifecycleRounds RuleSource"),
+            entry("files.expiry", "LifecycleRounds RuleSource VariantRounds"),
             entry("files.format", "SettingDigests"),
             entry("files.lookup", "SalvagedVersion SalvagedVersionReader"),
             entry(

@@ -99,8 +99,8 @@ class ErasedUploadsTest {
         assertThat(found(home, kept)).isEqualTo(kept);
     }
 
-    /** Returns what a search of the disks finds of the upload. */
-    private List<String> upload(KeplerTemplate kepler, String folder, String word, int size) {
+    /** Returns what a search of the disks finds of the upload and of its variant. */
+    private List<String> upload(KeplerTemplate kepler, String folder, String word, int size) throws IOException {
         byte[] mark = ("passport-" + word).getBytes(UTF_8);
         byte[] content = DiskFixture.randomBytes(size, size);
         System.arraycopy(mark, 0, content, 0, mark.length);
@@ -109,7 +109,9 @@ class ErasedUploadsTest {
                         kepler.bucket("files"), folder, name + ".png", null, new ByteArrayInputStream(content))
                 .key();
         sql.update("INSERT INTO document VALUES (?)", key);
-        return List.of("passport-" + word, name);
+        var unused = kepler.variant(
+                kepler.bucket("files"), key, "thumb", (in, out) -> out.write(("portrait-" + word).getBytes(UTF_8)));
+        return List.of("passport-" + word, name, "portrait-" + word);
     }
 
     private static List<String> found(Path directory, List<String> marks) throws IOException {

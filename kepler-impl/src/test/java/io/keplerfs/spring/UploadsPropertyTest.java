@@ -3,9 +3,11 @@ package io.keplerfs.spring;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.catchThrowable;
 import static org.awaitility.Awaitility.await;
 
 import com.google.common.base.Splitter;
+import com.google.common.base.Throwables;
 import com.google.common.reflect.Reflection;
 import io.keplerfs.Bucket;
 import io.keplerfs.InMemoryNetwork;
@@ -140,8 +142,8 @@ class UploadsPropertyTest {
                     () -> store(kepler, "documents/"),
                     () -> kepler.deleteAfterCommit(files, "documents/a"),
                     () -> kepler.erase(files, "documents/a"));
-            calls.forEach(call -> assertThatThrownBy(call)
-                    .hasMessageContainingAll("volume", "kepler.discovery", "kepler.uploads.documents.accept-loss"));
+            calls.forEach(call -> assertThat(Throwables.getStackTraceAsString(catchThrowable(call)))
+                    .contains("volume", "kepler.discovery", "kepler.uploads.documents.accept-loss"));
             assertThatThrownBy(calls.get(0)).isInstanceOf(UnavailableException.class);
             assertThat(files.exists("other/a")).isFalse();
             KeplerCluster ofRestore =
@@ -169,7 +171,7 @@ class UploadsPropertyTest {
             ThrowingCallable call =
                     isMiss ? () -> kepler.bucket("files").get("documents/a") : () -> store(kepler, "documents/");
 
-            assertThatThrownBy(call).hasMessageContaining("accept-loss");
+            assertThatThrownBy(call).hasStackTraceContaining("accept-loss");
             assertThat(health(context).getStatus()).isEqualTo(Status.OUT_OF_SERVICE);
             assertThat(context.getBean(Provisioning.class).knownLoss()).isPresent();
         });
@@ -188,7 +190,7 @@ class UploadsPropertyTest {
             ThrowingCallable call =
                     isMiss ? () -> kepler.bucket("files").get(OF_ANOTHER_CLUSTER) : () -> store(kepler, "documents/");
 
-            await().untilAsserted(() -> assertThatThrownBy(call).hasMessageContaining("kepler.discovery"));
+            await().untilAsserted(() -> assertThatThrownBy(call).hasStackTraceContaining("kepler.discovery"));
             assertThat(health(context).getStatus()).isEqualTo(Status.OUT_OF_SERVICE);
         });
     }
@@ -201,7 +203,7 @@ class UploadsPropertyTest {
             await().until(() -> context.getBean(Provisioning.class).knownLoss().isPresent());
             files.put("documents/placeholder", new byte[1]);
             assertThatThrownBy(() -> store(context.getBean(KeplerTemplate.class), "documents/"))
-                    .hasMessageContaining("accept-loss");
+                    .hasStackTraceContaining("accept-loss");
 
             files.put(OF_ANOTHER_CLUSTER, new byte[1]);
 

@@ -5,6 +5,9 @@ import java.util.regex.Pattern;
 
 /** Makes a file name that a user has chosen safe for keys and headers. */
 public final class FileNames {
+    /** Common file systems allow no longer name. */
+    public static final int MAX_NAME_BYTES = 255;
+
     /** What could name another directory, end a header or hide the real ending of the name, and what has no form in UTF-8 or XML. */
     private static final Pattern MISLEADING =
             Pattern.compile("[/\\\\\\p{Cc}\\p{Cs}\\u202A-\\u202E\\u2066-\\u2069\\uFFFE\\uFFFF]");
@@ -41,8 +44,16 @@ public final class FileNames {
 
     /** The value of Content-Disposition that makes a browser save a file under the {@linkplain #sanitize sanitized} name (RFC 6266). */
     public static String attachment(String wanted, int maxBytes) {
-        String name = sanitize(wanted, maxBytes);
-        return "attachment; filename=\"" + NOT_PLAIN.matcher(name).replaceAll("_") + "\"; filename*=UTF-8''"
+        return disposition("attachment", sanitize(wanted, maxBytes));
+    }
+
+    /** As {@link #attachment}, but the browser shows the file, and uses the name if the user saves it. */
+    public static String inline(String wanted, int maxBytes) {
+        return disposition("inline", sanitize(wanted, maxBytes));
+    }
+
+    private static String disposition(String kind, String name) {
+        return kind + "; filename=\"" + NOT_PLAIN.matcher(name).replaceAll("_") + "\"; filename*=UTF-8''"
                 + PercentEncoding.COMPONENT.encode(name);
     }
 }

@@ -6,6 +6,7 @@ import io.keplerfs.Bucket;
 import io.keplerfs.KeplerCluster;
 import io.keplerfs.KeplerException;
 import io.keplerfs.inner.UploadPath;
+import io.keplerfs.inner.Variants;
 import java.util.Collection;
 import java.util.List;
 import java.util.Optional;
@@ -77,9 +78,7 @@ final class ErasureLaws {
 
     /** Returns the files of which a version is left, although their erasure counts as complete. */
     Set<String> overlooked(KeplerCluster cluster) throws KeplerException {
-        Set<String> left = new TreeSet<>(due);
-        List<String> open = openOrders(cluster);
-        left.removeIf(key -> open.stream().anyMatch(key::startsWith));
+        Set<String> left = countingAsErased(cluster);
         for (String key : List.copyOf(left)) {
             if (!hasVersion(cluster.bucket(UploadsWorkload.BUCKET), key)
                     && !hasVersion(cluster.bucket(UploadLaws.TRASH), key)) {
@@ -88,6 +87,26 @@ final class ErasureLaws {
         }
         left.retainAll(due);
         return left;
+    }
+
+    /** Returns the files that have a variant, although their erasure counts as complete. */
+    Set<String> outlivedByVariants(KeplerCluster cluster) throws KeplerException {
+        Set<String> left = countingAsErased(cluster);
+        if (!left.isEmpty()) {
+            left.retainAll(UploadLaws.list(cluster.bucket(UploadLaws.TRASH), Variants.FOLDER).values().stream()
+                    .filter(UploadLaws::hasContent)
+                    .map(variant -> variant.notes().pairs().get("original"))
+                    .toList());
+        }
+        left.retainAll(due);
+        return left;
+    }
+
+    private Set<String> countingAsErased(KeplerCluster cluster) throws KeplerException {
+        Set<String> keys = new TreeSet<>(due);
+        List<String> open = openOrders(cluster);
+        keys.removeIf(key -> open.stream().anyMatch(key::startsWith));
+        return keys;
     }
 
     private static boolean hasVersion(Bucket bucket, String key) throws KeplerException {

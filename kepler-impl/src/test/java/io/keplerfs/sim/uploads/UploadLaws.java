@@ -9,6 +9,7 @@ import io.keplerfs.KeplerException;
 import io.keplerfs.ListOptions;
 import io.keplerfs.NotFoundException;
 import io.keplerfs.inner.UploadPath;
+import io.keplerfs.inner.Variants;
 import io.keplerfs.sim.whole.World;
 import java.time.Duration;
 import java.util.List;
@@ -18,6 +19,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.BooleanSupplier;
+import java.util.stream.Collectors;
 
 /**
  * Knows which files must exist, and checks that.
@@ -28,6 +30,7 @@ import java.util.function.BooleanSupplier;
  *   <li>No sweep touches a file outside its path, a held one, or one whose row has never changed.
  *   <li>A delete leaves no copy in the trash, also if it races with a move.
  *   <li>An erasure takes no file whose row exists or comes within {@code after}. {@link ErasureLaws} says which others it takes.
+ *   <li>No variant outlives the erasure of its original, and in the end each is of the current version of its original.
  *   <li>In the end each row has its file, with content, type and metadata. Every other file is gone, at the latest after a confirmation.
  *       {@link LedgerLaws} says which need none, and which must wait for it.
  * </ul>
@@ -145,6 +148,8 @@ final class UploadLaws {
                 live.containsKey(key) && live.get(key).etag().equals(etag), key + " must not be touched, and was"));
         Set<String> overlooked = erasures.overlooked(cluster);
         require(overlooked.isEmpty(), "an erasure counts as complete, and has left " + overlooked);
+        Set<String> outlived = erasures.outlivedByVariants(cluster);
+        require(outlived.isEmpty(), "variants outlive the erasure of " + outlived);
         return true;
     }
 
@@ -186,13 +191,16 @@ final class UploadLaws {
 
     /** Returns the files that are left although nothing needs them. */
     Set<String> unused(KeplerCluster cluster) throws KeplerException {
-        Set<String> left =
-                new TreeSet<>(list(cluster.bucket(UploadsWorkload.BUCKET)).keySet());
+        Map<String, FileInfo> live = list(cluster.bucket(UploadsWorkload.BUCKET));
+        Set<String> left = new TreeSet<>(live.keySet());
         left.removeAll(database.keys());
         left.removeAll(untouchable.keySet());
-        list(cluster.bucket(TRASH)).keySet().stream()
-                .filter(key -> !key.startsWith(UploadPath.STATES))
-                .forEach(key -> left.add("trash/" + key));
+        Set<String> versions = live.values().stream().map(FileInfo::etag).collect(Collectors.toSet());
+        list(cluster.bucket(TRASH)).values().stream()
+                .filter(entry -> !entry.key().startsWith(UploadPath.STATES))
+                .filter(entry -> !entry.key().startsWith(Variants.FOLDER)
+                        || !versions.contains(entry.notes().pairs().get("version")))
+                .forEach(entry -> left.add("trash/" + entry.key()));
         return left;
     }
 

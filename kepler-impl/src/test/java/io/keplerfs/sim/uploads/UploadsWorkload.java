@@ -50,7 +50,7 @@ import org.springframework.transaction.support.TransactionTemplate;
 
 /**
  * Plays an application whose rows name files, while two instances sweep. It draws uploads, replacements, lost updates, cascades,
- * rollbacks, commits that Spring does not see, crashes, restores of the database, a second table, erasures, wrong queries, and releases with other
+ * rollbacks, commits that Spring does not see, crashes, restores of the database, a second table, variants, erasures, wrong queries, and releases with other
  * queries that come and are rolled back. {@link UploadLaws} and {@link LedgerLaws} judge the files.
  */
 public final class UploadsWorkload implements Workload {
@@ -230,10 +230,21 @@ public final class UploadsWorkload implements Workload {
             case 27, 28, 29, 30 -> {
                 open.add(attempt(cluster -> uploadForOwner(cluster, folderOf(id))));
                 open.add(attempt(cluster -> erase(cluster, folderOf(id))));
+                showVariant(database.keys().stream().filter(key -> key.startsWith(folderOf(id))));
             }
             default -> open.add(attempt(cluster -> replace(cluster, id, world.random.nextInt(2))));
         }
+        if (world.oneIn(3)) {
+            showVariant(database.keys().stream().filter(key -> !database.archive.contains(key)));
+        }
         return attempt(laws::look);
+    }
+
+    private void showVariant(Stream<String> keys) {
+        List<String> choice = keys.toList();
+        if (!choice.isEmpty()) {
+            open.add(world.threads.start(world.outside(), new VariantRequest(this, laws, world.anyOf(choice))::run));
+        }
     }
 
     private void deploy() {
