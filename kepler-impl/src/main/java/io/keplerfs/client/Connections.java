@@ -1,4 +1,5 @@
 package io.keplerfs.client;
+import java.util.OptionalLong;
 
 import io.keplerfs.Credentials;
 import io.keplerfs.access.AdminKey;
@@ -132,6 +133,11 @@ final class Connections implements AutoCloseable {
     /** A live set, to which callers add. */
     Set<String> provenRoutes(Gateway gateway) {
         return provenRoutes.computeIfAbsent(gateway, first -> ConcurrentHashMap.newKeySet());
+    }
+
+    /** Empty until a gateway has told the time of the cluster. */
+    OptionalLong clusterMillis() {
+        return clock.millis();
     }
 
     /** The monotonic clock of the client. */

@@ -285,7 +285,7 @@ final class FailoverCall<T> {
 
     private IndeterminateException inDoubt(KeplerException shown) {
         VersionId version = request.write().orElseThrow();
-        String advice = request.http().header(GatewayRequest.VERSION) != null
+        String advice = request.offersRetry()
                 ? "so it may still appear. Repeating version " + version + " is safe"
                 : "so it may still happen. Look at the present state before you repeat it";
         return new IndeterminateException(

@@ -28,6 +28,9 @@ record GatewayRequest(String what, Request http, Optional<VersionId> write, bool
     /** Header with the time that the gateway has for the request. */
     static final String TIMEOUT = "X-Kepler-Timeout-Millis";
 
+    /** Tags a write whose call has no options, so its caller cannot repeat it under the same id. */
+    record WithoutRetryOf() {}
+
     static GatewayRequest read(String what, Request http, Duration timeout) {
         return new GatewayRequest(what, http, Optional.empty(), true, timeout);
     }
@@ -59,6 +62,11 @@ record GatewayRequest(String what, Request http, Optional<VersionId> write, bool
                 what, http.newBuilder().removeHeader(FIRST_ATTEMPT).build(), write, repeatable, timeout);
     }
 
+    GatewayRequest sentAt(long clusterMillis) {
+        Request stamped = http.newBuilder().header(SENT_AT, Long.toString(clusterMillis)).build();
+        return new GatewayRequest(what, stamped, write, repeatable, timeout);
+    }
+
     /** Whether its sender says that the write is new. */
     boolean isFirstAttempt() {
         return http.header(FIRST_ATTEMPT) != null;
@@ -67,6 +75,11 @@ record GatewayRequest(String what, Request http, Optional<VersionId> write, bool
     /** Whether its caller repeats a write. */
     boolean isRetry() {
         return http.header(VERSION) != null && !isFirstAttempt();
+    }
+
+    /** Whether its caller can repeat it with {@code retryOf}. */
+    boolean offersRetry() {
+        return http.header(VERSION) != null && http.tag(WithoutRetryOf.class) == null;
     }
 
     /** Whether its content may take any time to send. */

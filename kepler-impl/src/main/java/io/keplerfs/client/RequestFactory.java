@@ -60,18 +60,21 @@ final class RequestFactory {
     private static final Duration SHORTEST_TIMEOUT = Duration.ofMillis(1);
     static final Duration LONGEST_TIMEOUT = Duration.ofHours(1);
 
+    /** Without the first header, OkHttp would unpack a file with Content-Encoding, and hide its length. */
+    static final Headers OF_EVERY_REQUEST =
+            Headers.of("Accept-Encoding", "identity", Frames.HEADER, Frames.Check.CRC_32C.word);
+
     private final Headers common;
     private final GatewayClock clock;
     private final RandomGenerator random;
+    private final IdSlots slots = new IdSlots();
 
     /**
      * @param clock time for version ids
      * @param random thread-safe source of version ids
      */
     RequestFactory(Credentials credentials, GatewayClock clock, RandomGenerator random) {
-        // Without this header, OkHttp would unpack a file with Content-Encoding, and hide its length.
-        Headers.Builder headers =
-                new Headers.Builder().add("Accept-Encoding", "identity").add(Frames.HEADER, Frames.Check.CRC_32C.word);
+        Headers.Builder headers = OF_EVERY_REQUEST.newBuilder();
         if (!credentials.bearerToken().isEmpty()) {
 
             headers.add("Authorization", "Bearer " + credentials.bearerToken());
@@ -139,7 +142,7 @@ final class RequestFactory {
     }
 
     GatewayRequest createAccessKey(JsonObject key) {
-        return writeOnce("create an access key", call("POST", ApiUrls.accessKeys(), key));
+        return changeOnce("create an access key", call("POST", ApiUrls.accessKeys(), key));
     }
 
     GatewayRequest link(String route, JsonObject file) {
@@ -199,9 +202,7 @@ final class RequestFactory {
     GatewayRequest createBucket(String bucket, Optional<BucketSettings> settings) throws InvalidRequestException {
         return checked(
                 "create bucket " + bucket,
-                what -> write(
-                        what,
-                        request(ApiUrls.bucket(bucket))
+                what -> change( what, request(ApiUrls.bucket(bucket))
                                 .put(settings.map(NotesJson::of)
                                         .map(RequestFactory::body)
                                         .orElse(RequestBody.EMPTY))));
@@ -212,13 +213,13 @@ final class RequestFactory {
             throws InvalidRequestException {
         return checked(
                 name,
-                what -> writeOnce(
+                what -> changeOnce(
                         what,
                         request(url.get()).header("If-Match", quoted(seenEtag)).put(body(json))));
     }
 
     GatewayRequest deleteBucket(String bucket) throws InvalidRequestException {
-        return checked("delete bucket " + bucket, what -> writeOnce(what, call("DELETE", ApiUrls.bucket(bucket))));
+        return checked("delete bucket " + bucket, what -> changeOnce(what, call("DELETE", ApiUrls.bucket(bucket))));
     }
 
     /** Millions of versions take minutes. */
@@ -234,7 +235,7 @@ final class RequestFactory {
     GatewayRequest setQuota(String bucket, Quota quota) throws InvalidRequestException {
         return checked("set the quota of bucket " + bucket, what -> {
             Request.Builder request = request(ApiUrls.quota(bucket));
-            return write(what, quota.isNone() ? request.delete() : request.put(body(UsageJson.QUOTA.tree(quota))));
+            return change(what, quota.isNone() ? request.delete() : request.put(body(UsageJson.QUOTA.tree(quota))));
         });
     }
 
@@ -357,10 +358,7 @@ final class RequestFactory {
             throws InvalidRequestException {
         VersionId version = options.version().orElseGet(this::newVersion);
         return checked(name + " v" + version, what -> {
-            Headers.Builder headers = headers(options.timeout(), version, options.isRetry());
-            if (options.version().isPresent() && !options.isRetry()) {
-                headers.add(GatewayRequest.SENT_AT, Long.toString(clock.millis().orElse(0)));
-            }
+            Headers.Builder headers = headers(options.timeout(), version, options.version().isPresent(), options.isRetry());
             if (options.contentType().isEmpty()) {
                 // A gateway would take it for the unknown type of a browser, while a node refuses it.
                 throw new IllegalArgumentException("the content type is empty. Leave it out if the type is unknown");
@@ -391,7 +389,7 @@ final class RequestFactory {
         VersionId version = options.version().orElseGet(this::newVersion);
         return checked("change " + bucket + "/" + key, what -> {
             HttpUrl url = ApiUrls.ofKey(PathChangeJson.routeOf(change), bucket, key);
-            Request request = request(url.newBuilder(), headers(options.timeout(), version, options.isRetry()))
+            Request request = request(url.newBuilder(), headers(options.timeout(), version, options.version().isPresent(), options.isRetry()))
                     .post(body(PathChangeJson.of(change)))
                     .tag(PathChange.class, change)
                     .build();
@@ -402,7 +400,7 @@ final class RequestFactory {
     GatewayRequest delete(String name, Supplier<HttpUrl> target, DeleteOptions options) throws InvalidRequestException {
         VersionId version = options.version().orElseGet(this::newVersion);
         return checked(name, what -> {
-            Headers.Builder headers = headers(options.timeout(), version, options.isRetry());
+            Headers.Builder headers = headers(options.timeout(), version, options.version().isPresent(), options.isRetry());
             conditions(headers, options.ifMatch(), options.fencingToken());
             HttpUrl.Builder url =
                     writeUrl(target.get(), options.durability(), options.onlyIfPresent(), options.ifTag());
@@ -416,7 +414,7 @@ final class RequestFactory {
         return checked("copy " + batch.size() + " files to " + bucket, what -> {
             HttpUrl.Builder url = ApiUrls.ofBucket("v1/copies/", bucket).newBuilder();
             parameter(url, "durability", first.durability().word());
-            Request request = request(url, headers(first.timeout()).add(GatewayRequest.FIRST_ATTEMPT, "true"))
+            Request request = request(url, sentNow(headers(first.timeout()).add(GatewayRequest.FIRST_ATTEMPT, "true")))
                     .post(body(CopyJson.request(batch)))
                     .build();
             return GatewayRequest.write(what, request, first.version().orElseThrow(), true, first.timeout());
@@ -432,7 +430,7 @@ final class RequestFactory {
             }
             Duration timeout = Collections.max(
                     batch.stream().map(one -> one.options().timeout()).toList());
-            Request request = request(url, headers(timeout).add(GatewayRequest.FIRST_ATTEMPT, "true"))
+            Request request = request(url, sentNow(headers(timeout).add(GatewayRequest.FIRST_ATTEMPT, "true")))
                     .post(body(DeletionJson.request(batch)))
                     .build();
             return GatewayRequest.write(
@@ -479,9 +477,22 @@ final class RequestFactory {
         return GatewayRequest.write(what, request.build(), newVersion(), true, PutOptions.DEFAULT_TIMEOUT);
     }
 
-    /** A write that is not sent again after its response was lost. */
-    GatewayRequest writeOnce(String what, Request.Builder request) {
-        return GatewayRequest.write(what, request.build(), newVersion(), false, PutOptions.DEFAULT_TIMEOUT);
+    /** A change of a record, such as a bucket, which has the same effect if it is sent twice in a row. */
+    private GatewayRequest change(String what, Request.Builder request) {
+        return change(what, request, true);
+    }
+
+    /** A change of a record that is not sent again after its response was lost, because a gateway of the last release ignores its id. */
+    GatewayRequest changeOnce(String what, Request.Builder request) {
+        return change(what, request, false);
+    }
+
+    private GatewayRequest change(String what, Request.Builder request, boolean repeatable) {
+        VersionId id = newVersion();
+        request.header(GatewayRequest.VERSION, id.toString())
+                .header(GatewayRequest.FIRST_ATTEMPT, "true")
+                .tag(GatewayRequest.WithoutRetryOf.class, new GatewayRequest.WithoutRetryOf());
+        return GatewayRequest.write(what, request.build(), id, repeatable, PutOptions.DEFAULT_TIMEOUT);
     }
 
     Request.Builder call(String method, HttpUrl url) {
@@ -512,9 +523,18 @@ final class RequestFactory {
     }
 
     /** Headers of a write that the nodes do at most once, however often it is sent. */
-    private Headers.Builder headers(Duration timeout, VersionId version, boolean retry) {
+    private Headers.Builder headers(Duration timeout, VersionId version, boolean isChosen, boolean retry) {
         Headers.Builder headers = headers(timeout).add(GatewayRequest.VERSION, version.toString());
-        return retry ? headers : headers.add(GatewayRequest.FIRST_ATTEMPT, "true");
+        if (retry) {
+            return headers;
+        }
+        headers.add(GatewayRequest.FIRST_ATTEMPT, "true");
+        return isChosen ? sentNow(headers) : headers;
+    }
+
+    /** An id that the caller has chosen can be much older than its first attempt. */
+    private Headers.Builder sentNow(Headers.Builder headers) {
+        return headers.add(GatewayRequest.SENT_AT, Long.toString(clock.millis().orElse(0)));
     }
 
     private static String quoted(String etag) {
@@ -529,7 +549,7 @@ final class RequestFactory {
         url.addEncodedQueryParameter(name, PercentEncoding.COMPONENT.encode(value));
     }
 
-    /** Creates a version id with the time of the cluster, or a random one before the first response. */
+    /** Creates a version id with the time of the cluster, or a random one if no gateway has told that time. */
     VersionId newVersion() {
         OptionalLong now = clock.millis();
         return now.isPresent() ? VersionId.notBefore(now.getAsLong(), random.nextLong()) : randomVersion();

@@ -92,7 +92,7 @@ class FailOverTest {
             List<Gateway> both = List.of(
                     Gateway.of(URI.create("http://127.0.0.1:" + silent.getLocalPort())),
                     Gateway.of(GatewaysOnLoopback.address(gateways.b())));
-            GatewayClock clock = new GatewayClock(System::nanoTime);
+            GatewayClock clock = GatewaysOnLoopback.informedClock(System::nanoTime);
             GatewayClient client = new GatewayClient(
                     new Connections(clock, Optional.empty()),
                     new GatewaySelector(both, System::nanoTime),

@@ -1,4 +1,8 @@
 package io.keplerfs.client;
+import okhttp3.Protocol;
+import okhttp3.Request;
+import okhttp3.Response;
+import java.util.function.LongSupplier;
 
 import io.keplerfs.Bucket;
 import io.keplerfs.Credentials;
@@ -26,7 +30,7 @@ final class GatewaysOnLoopback implements AutoCloseable {
     final AtomicLong nanos = new AtomicLong();
     final List<Thread> threads = new CopyOnWriteArrayList<>();
     final List<MockWebServer> servers = new ArrayList<>();
-    private final GatewayClock clock = new GatewayClock(nanos::get);
+    private final GatewayClock clock = informedClock(nanos::get);
     final Connections connections = new Connections(clock, Optional.empty());
     final RemoteCluster cluster;
     private final Random random = new Random(42);
@@ -45,6 +49,19 @@ final class GatewaysOnLoopback implements AutoCloseable {
                 new GatewayClient(connections, new GatewaySelector(gateways, nanos::get), this::thread, this::thread);
         cluster = new RemoteCluster(
                 new RequestFactory(credentials, clock, random), client, Duration.ofMillis(10), this::thread);
+    }
+
+    /** A client with this clock does not ask for the time, which would take the first answer of a script. */
+    static GatewayClock informedClock(LongSupplier nanoClock) {
+        GatewayClock clock = new GatewayClock(nanoClock);
+        clock.learn(new Response.Builder()
+                .request(new Request.Builder().url(ApiUrls.path("v1/session")).build())
+                .protocol(Protocol.HTTP_1_1)
+                .code(200)
+                .message("OK")
+                .header(GatewayClock.HEADER, "1")
+                .build());
+        return clock;
     }
 
     MockWebServer a() {

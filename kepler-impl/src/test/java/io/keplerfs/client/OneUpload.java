@@ -1,4 +1,5 @@
 package io.keplerfs.client;
+import java.util.Optional;
 
 import static io.keplerfs.DefaultWait.PATIENCE;
 
@@ -33,13 +34,12 @@ final class OneUpload implements AutoCloseable {
     }
 
     RemoteCluster client() {
-        return RemoteCluster.connect(
-                List.of(URI.create("http://127.0.0.1:" + listening.getLocalPort())),
-                Credentials.NONE,
-                Thread::new,
-                Thread::new,
-                System::nanoTime,
-                new Random(1));
+        GatewayClock clock = GatewaysOnLoopback.informedClock(System::nanoTime);
+        List<Gateway> only = List.of(Gateway.of(URI.create("http://127.0.0.1:" + listening.getLocalPort())));
+        GatewayClient client = new GatewayClient(
+                new Connections(clock, Optional.empty()), new GatewaySelector(only, System::nanoTime), Thread::new, Thread::new);
+        return new RemoteCluster(
+                new RequestFactory(Credentials.NONE, clock, new Random(1)), client, RemoteCluster.POLL_PERIOD, Thread::new);
     }
 
     /** Waits for the end of the connection and returns all that was received. */

@@ -109,7 +109,7 @@ class RequestsTest {
         VersionId one = VersionId.parse(first.getHeaders().get("X-Kepler-Version-Id"));
         VersionId other = VersionId.parse(request(gateways.a()).getHeaders().get("X-Kepler-Version-Id"));
         assertThat(one).isNotEqualTo(other);
-        assertThat(one.uuid().version()).isEqualTo(4);
+        assertThat(one.notBeforeMillis()).isPresent();
         assertThat(first.getHeaders().get("If-None-Match")).isEqualTo("*");
     }
 

@@ -85,7 +85,7 @@ class SecretsWithoutTlsTest {
     }
 
     private RemoteCluster connect(Credentials key, Proxy proxy, String... urls) {
-        GatewayClock clock = new GatewayClock(System::nanoTime);
+        GatewayClock clock = GatewaysOnLoopback.informedClock(System::nanoTime);
         OkHttpClient.Builder http = new OkHttpClient.Builder().proxy(proxy).socketFactory(new SocketsToServer());
         List<Gateway> gateways =
                 List.of(urls).stream().map(URI::create).map(Gateway::of).toList();

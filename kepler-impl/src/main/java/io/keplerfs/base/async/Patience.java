@@ -1,4 +1,5 @@
 package io.keplerfs.base.async;
+import java.util.Optional;
 
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
@@ -31,6 +32,11 @@ public interface Patience {
     /** Returns {@link Long#MAX_VALUE} while no time limit runs. Queues may use it to serve the most urgent write first. */
     default long nanosLeft() {
         return Long.MAX_VALUE;
+    }
+
+    /** The request of the caller, if it can arrive more than once. */
+    default Optional<ClientRequest> request() {
+        return Optional.empty();
     }
 
     /** An API object whose writes can follow a patience. */

@@ -1,4 +1,5 @@
 package io.keplerfs.cluster.register;
+import io.keplerfs.values.VersionId;
 
 import io.keplerfs.DeleteOptions;
 import io.keplerfs.Durability;
@@ -42,6 +43,18 @@ public record Terms(
     public static Terms of(DeleteOptions options, Patience patience, Duration left) {
         boolean all = options.durability() == Durability.ALL;
         return new Terms(options.isRetry(), all, BallotWindow.ANY, patience, WriteRoute.HERE, left);
+    }
+
+    /**
+     * Whether the owners may have forgotten another copy of the client's request for this write. That is ruled out only while the request
+     * is {@linkplain Registers#NEW new}.
+     */
+    public boolean mayBeLateCopy(VersionId write, long nowMillis) {
+        return patience.request()
+                .filter(request -> request.covers(write))
+                .filter(request -> request.isRetry()
+                        || Math.abs(nowMillis - request.timeOf(write).orElse(0)) > Registers.NEW.toMillis())
+                .isPresent();
     }
 
     /** The same terms for the time that is left. */

@@ -1,4 +1,5 @@
 package io.keplerfs.files.commit;
+import io.keplerfs.IndeterminateException;
 
 import io.keplerfs.FileInfo;
 import io.keplerfs.FileVersion;
@@ -35,7 +36,13 @@ public record FileEdits(
             RegisterKey key, FileInfo seen, VersionId write, FileChange.NewNotes change, CallContext call) {
         Annotation edit = new Annotation(key, change, seen.sizeBytes());
         Supplier<CompletableFuture<FileInfo>> commit = () ->
-                commit(key, write, edit, Terms.quorum(call, call.left())).thenApply(done -> edit.changed.orElseThrow());
+                commit(key, write, edit, Terms.quorum(call, call.left()))
+                .thenCompose(done -> edit.changed
+                        .map(CompletableFuture::completedFuture)
+                        .orElseGet(() -> CompletableFuture.failedFuture(new IndeterminateException(
+                                "an earlier attempt has changed the notes of " + ManifestCommitter.name(key)
+                                        + ". Read the file to see what it holds",
+                                write))));
         return change.version().isPresent() ? commit.get() : queues.inTurn(key, writes -> commit.get());
     }
 

@@ -1,4 +1,5 @@
 package io.keplerfs.files.context;
+import io.keplerfs.base.async.ClientRequest;
 
 import io.keplerfs.InvalidRequestException;
 import io.keplerfs.KeplerException;
@@ -119,8 +120,9 @@ public record AsyncCalls(
         return write(Demand.OTHER, write);
     }
 
+    /** Starts a write that has no options. If a gateway makes the call, the write has the id of the request. */
     public <T> CompletableFuture<T> write(Demand demand, Write<T> write) {
-        return write(demand, Optional.empty(), write);
+        return write(demand, patience.request().flatMap(ClientRequest::id), write);
     }
 
     /** Starts a write once its id is known: the chosen one, or a new one. A caller that does not get its result learns the id. */

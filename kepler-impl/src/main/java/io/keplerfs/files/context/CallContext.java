@@ -1,4 +1,5 @@
 package io.keplerfs.files.context;
+import io.keplerfs.base.async.ClientRequest;
 
 import io.keplerfs.IndeterminateException;
 import io.keplerfs.KeplerException;
@@ -149,6 +150,11 @@ public final class CallContext implements Patience {
     @Override
     public CompletableFuture<Boolean> confirm() {
         return client.confirm().thenApply(waits -> waits && !givenUp);
+    }
+
+    @Override
+    public Optional<ClientRequest> request() {
+        return client.request();
     }
 
     @Override

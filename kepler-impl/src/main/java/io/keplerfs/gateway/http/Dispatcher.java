@@ -1,5 +1,6 @@
 package io.keplerfs.gateway.http;
 
+
 import io.keplerfs.gateway.http.call.BrowserGuard;
 import io.keplerfs.gateway.http.call.Endpoint;
 import io.keplerfs.gateway.http.call.Exchange;
@@ -85,6 +86,7 @@ record Dispatcher(GatewayContext gateway) {
     private void admit(Exchange exchange, Route route) {
         exchange.admitted = true;
         try {
+            exchange.describeRequest();
             exchange.receive(route.handler().begin(exchange, exchange.target));
         } catch (RefusedRequestException refused) {
             refuse(exchange, refused.problem());

@@ -1,4 +1,6 @@
 package io.keplerfs.gateway.web;
+import java.util.Optional;
+import io.keplerfs.base.async.ClientRequest;
 
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
@@ -32,6 +34,7 @@ public final class ClientPatience implements Patience {
     /** Is not done while a {@link HalfCloseProbe} runs. */
     private volatile CompletableFuture<?> probed = completedFuture(true);
 
+    private volatile Optional<ClientRequest> request = Optional.empty();
     private volatile long lookedNanos;
     private volatile long limitNanos = Long.MAX_VALUE;
     private volatile long sinceNanos;
@@ -53,6 +56,16 @@ public final class ClientPatience implements Patience {
         limitNanos = limit.toNanos();
         lookedNanos = sinceNanos - LOOK_LASTS_NANOS;
         look(() -> {}); // saves the commit from waiting for one
+    }
+
+    /** Tells the writes of the request that it can arrive more than once. Called before the first of them. */
+    public void describe(ClientRequest repeatable) {
+        request = Optional.of(repeatable);
+    }
+
+    @Override
+    public Optional<ClientRequest> request() {
+        return request;
     }
 
     /** Leaves out the time until the next commit begins. For work whose client expects it to take long, such as a copy. */

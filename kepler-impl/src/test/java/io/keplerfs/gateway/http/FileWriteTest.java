@@ -225,11 +225,22 @@ class FileWriteTest {
         http.send(http.to("/v1/files/box/k")
                 .header("X-Kepler-Version-Id", "0123456789abcdef0123456789abcdef")
                 .header("X-Kepler-First-Attempt", "true")
+                .header("X-Kepler-Sent-At", "1800000000000")
                 .put(GatewayFixture.body("x".getBytes())));
 
         PutOptions options = Objects.requireNonNull(http.bucket.lastPut);
         assertThat(options.version()).contains(VersionId.parse("0123456789abcdef0123456789abcdef"));
         assertThat(options.isRetry()).isFalse();
+    }
+
+    @Test
+    void aFirstAttemptThatTellsNoTimeIsARetry() throws IOException {
+        http.send(http.to("/v1/files/box/k")
+                .header("X-Kepler-Version-Id", "0123456789abcdef0123456789abcdef")
+                .header("X-Kepler-First-Attempt", "true")
+                .put(GatewayFixture.body("x".getBytes())));
+
+        assertThat(Objects.requireNonNull(http.bucket.lastPut).isRetry()).isTrue();
     }
 
     @Test

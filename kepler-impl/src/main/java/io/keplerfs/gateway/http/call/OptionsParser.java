@@ -1,4 +1,6 @@
 package io.keplerfs.gateway.http.call;
+import io.keplerfs.base.wire.Frames;
+import io.keplerfs.base.async.ClientRequest;
 
 import com.google.gson.JsonObject;
 import io.keplerfs.DeleteOptions;
@@ -156,6 +158,35 @@ public final class OptionsParser {
         return single(headers, FIRST_ATTEMPT_HEADER, Words::truth).orElse(false);
     }
 
+    /** Empty unless the client has chosen ids. A bulk request without the mark of a first attempt consists of retries. */
+    static Optional<ClientRequest> request(HttpHeaders headers, long nowMillis) throws RefusedRequestException {
+        Optional<VersionId> id = single(headers, VERSION_HEADER, VersionId::parse);
+        boolean first = isFirstAttempt(headers);
+        if (id.isEmpty() && !first) {
+            return Optional.empty();
+        }
+        OptionalLong sentAt = statedTime(headers);
+        boolean knowsNoTime = sentAt.isEmpty()
+                && (headers.contains(SENT_AT_HEADER)
+                        || id.filter(one -> one.notBeforeMillis().isPresent()).isEmpty());
+        return Optional.of(new ClientRequest(
+                id, !first, knowsNoTime && isClientOfLastRelease(headers) ? OptionalLong.of(nowMillis) : sentAt));
+    }
+
+    /**
+     * That client learns the time of the cluster only from a success. If its first request counted as a day old, it could never write a
+     * busy file.
+     */
+    private static boolean isClientOfLastRelease(HttpHeaders headers) {
+        return headers.get(HttpHeaderNames.USER_AGENT, "").startsWith("okhttp/")
+                && headers.contains(TIMEOUT_HEADER)
+                && !headers.contains(Frames.HEADER);
+    }
+
+    private static OptionalLong statedTime(HttpHeaders headers) throws RefusedRequestException {
+        return sentAtMillis(headers).stream().filter(millis -> millis > 0).findFirst();
+    }
+
     /** When the client has sent its request, in milliseconds of the cluster's time. */
     public static OptionalLong sentAtMillis(HttpHeaders headers) throws RefusedRequestException {
         Optional<String> text = single(headers, SENT_AT_HEADER, String::strip);
@@ -262,8 +293,12 @@ public final class OptionsParser {
             O options, HttpHeaders headers, Function<VersionId, O> newWrite, Function<VersionId, O> retry)
             throws RefusedRequestException {
         boolean first = isFirstAttempt(headers);
-        Optional<O> version =
-                single(headers, VERSION_HEADER, text -> (first ? newWrite : retry).apply(VersionId.parse(text)));
+        boolean hasTime = statedTime(headers).isPresent() || isClientOfLastRelease(headers);
+        // Without a time, nothing tells a first attempt from a late copy of it.
+        Optional<O> version = single(headers, VERSION_HEADER, text -> {
+            VersionId id = VersionId.parse(text);
+            return (first && (hasTime || id.notBeforeMillis().isPresent()) ? newWrite : retry).apply(id);
+        });
         if (first && version.isEmpty()) {
             throw RefusedRequestException.invalid(FIRST_ATTEMPT_HEADER + " needs " + VERSION_HEADER + " beside it");
         }

@@ -1,0 +1,29 @@
+package io.keplerfs.base.async;
+
+import io.keplerfs.values.VersionId;
+import java.time.Duration;
+import java.util.Optional;
+import java.util.OptionalLong;
+
+/**
+ * What a gateway knows about a request whose client has chosen the ids of its writes. Such a request can arrive more than once, because
+ * its client or a proxy repeats it.
+ *
+ * @param id empty for a bulk request, which has an id for each file
+ * @param isRetry whether the client says that it may have sent the request before
+ * @param sentAtMillis the time of the cluster at which the client says that it has sent its first attempt
+ */
+public record ClientRequest(Optional<VersionId> id, boolean isRetry, OptionalLong sentAtMillis) {
+    /** A client may repeat a request for so long. A request that tells no time counts as this old. */
+    public static final Duration REPEATED_WITHIN = Duration.ofDays(1);
+
+    /** Whether the client has chosen this id. The node makes further writes for some requests, under ids of its own. */
+    public boolean covers(VersionId write) {
+        return id.map(write::equals).orElse(true);
+    }
+
+    /** No copy of the request for this write was sent before that time. It is empty if neither the request nor the id tells one. */
+    public OptionalLong timeOf(VersionId write) {
+        return sentAtMillis.isPresent() && !isRetry ? sentAtMillis : write.notBeforeMillis();
+    }
+}
