@@ -1,5 +1,4 @@
 package io.keplerfs.client;
-import java.util.OptionalLong;
 
 import io.keplerfs.Credentials;
 import io.keplerfs.access.AdminKey;
@@ -20,6 +19,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.Set;
 import java.util.WeakHashMap;
 import java.util.concurrent.ConcurrentHashMap;

@@ -1,10 +1,12 @@
 package io.keplerfs.client;
 
 import io.keplerfs.base.async.Times;
+import io.keplerfs.base.ids.IdSlots;
 import io.keplerfs.values.VersionId;
 import java.time.Duration;
 import java.util.Optional;
 import okhttp3.Request;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A request that any gateway can serve.
@@ -63,8 +65,17 @@ record GatewayRequest(String what, Request http, Optional<VersionId> write, bool
     }
 
     GatewayRequest sentAt(long clusterMillis) {
-        Request stamped = http.newBuilder().header(SENT_AT, Long.toString(clusterMillis)).build();
+        Request stamped =
+                http.newBuilder().header(SENT_AT, Long.toString(clusterMillis)).build();
         return new GatewayRequest(what, stamped, write, repeatable, timeout);
+    }
+
+    /** Frees the slot of its id. The failure is null after a success. */
+    void ended(@Nullable Throwable failure) {
+        IdSlots slots = http.tag(IdSlots.class);
+        if (slots != null) {
+            write.ifPresent(id -> slots.ended(id, failure));
+        }
     }
 
     /** Whether its sender says that the write is new. */

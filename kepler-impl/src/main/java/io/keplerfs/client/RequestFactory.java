@@ -13,6 +13,8 @@ import io.keplerfs.ListOptions;
 import io.keplerfs.PutOptions;
 import io.keplerfs.admin.Mirrors;
 import io.keplerfs.admin.Quota;
+import io.keplerfs.base.ids.IdSlots;
+import io.keplerfs.base.ids.SlotId;
 import io.keplerfs.base.wire.BytesHeader;
 import io.keplerfs.base.wire.Frames;
 import io.keplerfs.base.wire.InheritHeader;
@@ -202,7 +204,9 @@ final class RequestFactory {
     GatewayRequest createBucket(String bucket, Optional<BucketSettings> settings) throws InvalidRequestException {
         return checked(
                 "create bucket " + bucket,
-                what -> change( what, request(ApiUrls.bucket(bucket))
+                what -> change(
+                        what,
+                        request(ApiUrls.bucket(bucket))
                                 .put(settings.map(NotesJson::of)
                                         .map(RequestFactory::body)
                                         .orElse(RequestBody.EMPTY))));
@@ -356,9 +360,10 @@ final class RequestFactory {
     private GatewayRequest store(
             String method, String name, Supplier<HttpUrl> target, RequestBody body, PutOptions options)
             throws InvalidRequestException {
-        VersionId version = options.version().orElseGet(this::newVersion);
+        VersionId version = options.version().orElseGet(() -> lentVersion(options.durability()));
         return checked(name + " v" + version, what -> {
-            Headers.Builder headers = headers(options.timeout(), version, options.version().isPresent(), options.isRetry());
+            Headers.Builder headers =
+                    headers(options.timeout(), version, options.version().isPresent(), options.isRetry());
             if (options.contentType().isEmpty()) {
                 // A gateway would take it for the unknown type of a browser, while a node refuses it.
                 throw new IllegalArgumentException("the content type is empty. Leave it out if the type is unknown");
@@ -386,10 +391,16 @@ final class RequestFactory {
 
     GatewayRequest changePath(String bucket, String key, PathChange change, PutOptions options)
             throws InvalidRequestException {
-        VersionId version = options.version().orElseGet(this::newVersion);
+        VersionId version = options.version().orElseGet(() -> lentVersion(options.durability()));
         return checked("change " + bucket + "/" + key, what -> {
             HttpUrl url = ApiUrls.ofKey(PathChangeJson.routeOf(change), bucket, key);
-            Request request = request(url.newBuilder(), headers(options.timeout(), version, options.version().isPresent(), options.isRetry()))
+            Request request = request(
+                            url.newBuilder(),
+                            headers(
+                                    options.timeout(),
+                                    version,
+                                    options.version().isPresent(),
+                                    options.isRetry()))
                     .post(body(PathChangeJson.of(change)))
                     .tag(PathChange.class, change)
                     .build();
@@ -398,9 +409,10 @@ final class RequestFactory {
     }
 
     GatewayRequest delete(String name, Supplier<HttpUrl> target, DeleteOptions options) throws InvalidRequestException {
-        VersionId version = options.version().orElseGet(this::newVersion);
+        VersionId version = options.version().orElseGet(() -> lentVersion(options.durability()));
         return checked(name, what -> {
-            Headers.Builder headers = headers(options.timeout(), version, options.version().isPresent(), options.isRetry());
+            Headers.Builder headers =
+                    headers(options.timeout(), version, options.version().isPresent(), options.isRetry());
             conditions(headers, options.ifMatch(), options.fencingToken());
             HttpUrl.Builder url =
                     writeUrl(target.get(), options.durability(), options.onlyIfPresent(), options.ifTag());
@@ -488,7 +500,7 @@ final class RequestFactory {
     }
 
     private GatewayRequest change(String what, Request.Builder request, boolean repeatable) {
-        VersionId id = newVersion();
+        VersionId id = lentVersion(Durability.QUORUM);
         request.header(GatewayRequest.VERSION, id.toString())
                 .header(GatewayRequest.FIRST_ATTEMPT, "true")
                 .tag(GatewayRequest.WithoutRetryOf.class, new GatewayRequest.WithoutRetryOf());
@@ -504,11 +516,11 @@ final class RequestFactory {
     }
 
     private Request.Builder request(HttpUrl url) {
-        return new Request.Builder().url(url).headers(common);
+        return new Request.Builder().url(url).headers(common).tag(IdSlots.class, slots);
     }
 
-    private static Request.Builder request(HttpUrl.Builder url, Headers.Builder headers) {
-        return new Request.Builder().url(url.build()).headers(headers.build());
+    private Request.Builder request(HttpUrl.Builder url, Headers.Builder headers) {
+        return new Request.Builder().url(url.build()).headers(headers.build()).tag(IdSlots.class, slots);
     }
 
     private static void conditions(Headers.Builder headers, Optional<String> ifMatch, OptionalLong fencingToken) {
@@ -552,7 +564,15 @@ final class RequestFactory {
     /** Creates a version id with the time of the cluster, or a random one if no gateway has told that time. */
     VersionId newVersion() {
         OptionalLong now = clock.millis();
-        return now.isPresent() ? VersionId.notBefore(now.getAsLong(), random.nextLong()) : randomVersion();
+        return now.isPresent() ? SlotId.first(random.nextLong()).at(now.getAsLong()) : randomVersion();
+    }
+
+    /** As {@link #newVersion}, in a slot that {@link GatewayRequest#ended} returns. The answer to a fast write is not its outcome. */
+    private VersionId lentVersion(Durability durability) {
+        OptionalLong now = clock.millis();
+        return now.isPresent() && durability != Durability.FAST
+                ? slots.take(now.getAsLong(), random::nextLong)
+                : newVersion();
     }
 
     /** Creates a random (version 4) UUID. */

@@ -1,8 +1,4 @@
 package io.keplerfs.client;
-import okhttp3.Protocol;
-import okhttp3.Request;
-import okhttp3.Response;
-import java.util.function.LongSupplier;
 
 import io.keplerfs.Bucket;
 import io.keplerfs.Credentials;
@@ -19,9 +15,13 @@ import java.util.Random;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.LongSupplier;
 import mockwebserver3.MockResponse;
 import mockwebserver3.MockWebServer;
 import mockwebserver3.RecordedRequest;
+import okhttp3.Protocol;
+import okhttp3.Request;
+import okhttp3.Response;
 
 /** Runs scripted gateways and a client that uses them, with a clock that the test sets. */
 final class GatewaysOnLoopback implements AutoCloseable {

@@ -1,32 +1,32 @@
 package io.keplerfs.client;
-import io.keplerfs.values.VersionId;
-import io.keplerfs.admin.AccessKey;
-import io.keplerfs.BucketInfo;
-import io.keplerfs.InMemoryNetwork;
-import java.util.concurrent.CompletableFuture;
-import java.util.stream.Stream;
-import static org.assertj.core.api.SoftAssertions.assertSoftly;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.SoftAssertions.assertSoftly;
 import static org.awaitility.Awaitility.await;
 
 import io.keplerfs.Bucket;
+import io.keplerfs.BucketInfo;
 import io.keplerfs.Credentials;
+import io.keplerfs.InMemoryNetwork;
 import io.keplerfs.KeplerCluster;
 import io.keplerfs.KeplerNode;
 import io.keplerfs.KeplerOptions;
+import io.keplerfs.Notes;
+import io.keplerfs.PutOptions;
+import io.keplerfs.admin.AccessKey;
 import io.keplerfs.admin.AccessKeyOptions;
 import io.keplerfs.admin.ClusterAdmin;
 import io.keplerfs.admin.Quota;
-import io.keplerfs.Notes;
-import io.keplerfs.PutOptions;
+import io.keplerfs.values.VersionId;
 import java.io.IOException;
 import java.util.List;
 import java.util.Optional;
 import java.util.Random;
 import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.stream.Stream;
 import okhttp3.Interceptor;
 import okhttp3.OkHttpClient;
 import okhttp3.Request;
@@ -85,7 +85,13 @@ class LateCopiesTest {
                 request.body().writeTo(bytes);
             }
             recorded.add(request.newBuilder()
-                    .method(request.method(), RequestBody.create(bytes.readByteArray(), request.body() == null ? null : request.body().contentType()))
+                    .method(
+                            request.method(),
+                            RequestBody.create(
+                                    bytes.readByteArray(),
+                                    request.body() == null
+                                            ? null
+                                            : request.body().contentType()))
                     .build());
         }
         return chain.proceed(request);
@@ -110,7 +116,6 @@ class LateCopiesTest {
         return new String(direct.get(key), UTF_8);
     }
 
-    
     private void overwriteOften(String key) throws IOException {
         for (int count = 0; count < MANY; count++) {
             direct.put(key, new byte[1]);
@@ -121,7 +126,10 @@ class LateCopiesTest {
     /** Pushes earlier writes out of the heap of the owner. */
     private void keepOwnerBusy() {
         for (int round = 0; round < 85; round++) {
-            Stream.generate(() -> direct.putAsync("busy", new byte[1])).limit(200).toList().forEach(CompletableFuture::join);
+            Stream.generate(() -> direct.putAsync("busy", new byte[1]))
+                    .limit(200)
+                    .toList()
+                    .forEach(CompletableFuture::join);
         }
     }
 
@@ -156,8 +164,14 @@ class LateCopiesTest {
         remote.changeBucket("files", settings -> settings.withNote("color", "red"));
         remote.bucket("files").annotate("noted", Optional.empty(), notes -> notes.with("color", "red"));
         ClusterAdmin.of(remote).quotas().set("files", Quota.NONE.withFiles(5));
-        String key = ClusterAdmin.of(remote).accessKeys().create(AccessKeyOptions.named("app")).key().id();
-        ClusterAdmin.of(remote).accessKeys().change(key, AccessKeyOptions.unchanged().withDisabled(false));
+        String key = ClusterAdmin.of(remote)
+                .accessKeys()
+                .create(AccessKeyOptions.named("app"))
+                .key()
+                .id();
+        ClusterAdmin.of(remote)
+                .accessKeys()
+                .change(key, AccessKeyOptions.unchanged().withDisabled(false));
 
         node.cluster().deleteBucket("created");
         node.cluster().createBucket("deleted");
@@ -168,17 +182,23 @@ class LateCopiesTest {
         sendCopies();
 
         assertSoftly(softly -> softly.check(() -> {
-            softly.assertThat(node.cluster().buckets()).extracting(BucketInfo::name).containsExactly("deleted", "files");
-            softly.assertThat(node.cluster().bucketInfo("files").settings().notes()).isEmpty();
+            softly.assertThat(node.cluster().buckets())
+                    .extracting(BucketInfo::name)
+                    .containsExactly("deleted", "files");
+            softly.assertThat(node.cluster().bucketInfo("files").settings().notes())
+                    .isEmpty();
             softly.assertThat(direct.find("noted").orElseThrow().notes()).isEqualTo(Notes.NONE);
             softly.assertThat(admin.quotas().usage("files").quota()).isEqualTo(Quota.NONE);
-            softly.assertThat(admin.accessKeys().list()).extracting(AccessKey::disabled).containsExactly(true);
+            softly.assertThat(admin.accessKeys().list())
+                    .extracting(AccessKey::disabled)
+                    .containsExactly(true);
         }));
     }
 
     @Test
     void theFirstWriteOfAClientHasTheTimeOfTheCluster() throws IOException {
-        assertThat(remote.bucket("files").put("state", new byte[1]).version().notBeforeMillis()).isPresent();
+        assertThat(remote.bucket("files").put("state", new byte[1]).version().notBeforeMillis())
+                .isPresent();
     }
 
     /** Its id has no time, and it never learns one from a failure. */
@@ -186,7 +206,10 @@ class LateCopiesTest {
     void aClientOfTheLastReleaseWritesABusyFileWithItsFirstCall() throws IOException {
         overwriteOften("state");
         Request first = new Request.Builder()
-                .url(node.httpUri().orElseThrow().resolve("/v1/files/files/state").toString())
+                .url(node.httpUri()
+                        .orElseThrow()
+                        .resolve("/v1/files/files/state")
+                        .toString())
                 .header("Authorization", "Bearer " + Credentials.root(SECRET).bearerToken())
                 .header(GatewayRequest.VERSION, new VersionId(new UUID(7, 7)).toString())
                 .header(GatewayRequest.FIRST_ATTEMPT, "true")

@@ -1,5 +1,4 @@
 package io.keplerfs.client;
-import java.util.Optional;
 
 import static io.keplerfs.DefaultWait.PATIENCE;
 
@@ -14,6 +13,7 @@ import java.net.SocketException;
 import java.net.URI;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
+import java.util.Optional;
 import java.util.Random;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
@@ -37,9 +37,15 @@ final class OneUpload implements AutoCloseable {
         GatewayClock clock = GatewaysOnLoopback.informedClock(System::nanoTime);
         List<Gateway> only = List.of(Gateway.of(URI.create("http://127.0.0.1:" + listening.getLocalPort())));
         GatewayClient client = new GatewayClient(
-                new Connections(clock, Optional.empty()), new GatewaySelector(only, System::nanoTime), Thread::new, Thread::new);
+                new Connections(clock, Optional.empty()),
+                new GatewaySelector(only, System::nanoTime),
+                Thread::new,
+                Thread::new);
         return new RemoteCluster(
-                new RequestFactory(Credentials.NONE, clock, new Random(1)), client, RemoteCluster.POLL_PERIOD, Thread::new);
+                new RequestFactory(Credentials.NONE, clock, new Random(1)),
+                client,
+                RemoteCluster.POLL_PERIOD,
+                Thread::new);
     }
 
     /** Waits for the end of the connection and returns all that was received. */

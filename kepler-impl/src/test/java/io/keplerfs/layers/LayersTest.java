@@ -122,6 +122,7 @@ class LayersTest {
                 .forEach(name -> layers.put(name, List.of()));
         layers.put("junit", List.of("folder"));
         layers.put("base.async", List.of());
+        layers.put("base.ids", List.of());
         layers.put("base.wire", List.of());
         layers.put("base.net", List.of());
         layers.put("base.s3", List.of("base.wire"));
@@ -130,8 +131,15 @@ class LayersTest {
         layers.put("base.encryption", List.of("base.async", "base.wire"));
         layers.put("base.notes", List.of("base.wire", "base.s3"));
         layers.put("base.expiry", List.of("base.async", "base.wire", "base.s3"));
-        List<String> base =
-                List.of("base.async", "base.wire", "base.s3", "base.notes", "base.expiry", "base.policy", "base.rules");
+        List<String> base = List.of(
+                "base.async",
+                "base.ids",
+                "base.wire",
+                "base.s3",
+                "base.notes",
+                "base.expiry",
+                "base.policy",
+                "base.rules");
         layers.put("backend.swim", with(base, "base.net"));
         layers.put("backend.tcp", with(base, "base.net"));
         layers.put("backend.disk", base);

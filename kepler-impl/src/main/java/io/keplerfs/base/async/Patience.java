@@ -1,8 +1,8 @@
 package io.keplerfs.base.async;
-import java.util.Optional;
 
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 
 /**

@@ -1,5 +1,4 @@
 package io.keplerfs.cluster.register;
-import io.keplerfs.values.VersionId;
 
 import io.keplerfs.DeleteOptions;
 import io.keplerfs.Durability;
@@ -7,6 +6,7 @@ import io.keplerfs.PutOptions;
 import io.keplerfs.base.async.Deadline;
 import io.keplerfs.base.async.Patience;
 import io.keplerfs.cluster.register.value.BallotWindow;
+import io.keplerfs.values.VersionId;
 import java.time.Duration;
 
 /**

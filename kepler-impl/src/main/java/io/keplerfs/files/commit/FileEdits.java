@@ -1,8 +1,8 @@
 package io.keplerfs.files.commit;
-import io.keplerfs.IndeterminateException;
 
 import io.keplerfs.FileInfo;
 import io.keplerfs.FileVersion;
+import io.keplerfs.IndeterminateException;
 import io.keplerfs.KeplerException;
 import io.keplerfs.Notes;
 import io.keplerfs.base.async.Deadline;
@@ -35,8 +35,7 @@ public record FileEdits(
     public CompletableFuture<FileInfo> changeNotes(
             RegisterKey key, FileInfo seen, VersionId write, FileChange.NewNotes change, CallContext call) {
         Annotation edit = new Annotation(key, change, seen.sizeBytes());
-        Supplier<CompletableFuture<FileInfo>> commit = () ->
-                commit(key, write, edit, Terms.quorum(call, call.left()))
+        Supplier<CompletableFuture<FileInfo>> commit = () -> commit(key, write, edit, Terms.quorum(call, call.left()))
                 .thenCompose(done -> edit.changed
                         .map(CompletableFuture::completedFuture)
                         .orElseGet(() -> CompletableFuture.failedFuture(new IndeterminateException(

@@ -1,8 +1,8 @@
 package io.keplerfs.files.context;
-import io.keplerfs.base.async.ClientRequest;
 
 import io.keplerfs.InvalidRequestException;
 import io.keplerfs.KeplerException;
+import io.keplerfs.base.async.ClientRequest;
 import io.keplerfs.base.async.Futures;
 import io.keplerfs.base.async.Loop;
 import io.keplerfs.base.async.Patience;
@@ -162,7 +162,13 @@ public record AsyncCalls(
 
     private <T> Stages<T> asWrite(Stages<T> work) {
         Stages<T> gated = gate == null ? work : gate.write(work);
-        return startup == null ? gated : startup.write(gated);
+        Stages<T> whole = startup == null ? gated : startup.write(gated);
+        return call -> {
+            CompletableFuture<T> outcome = whole.start(call);
+            outcome.whenComplete(
+                    (value, failure) -> call.idWithOutcome().ifPresent(id -> registers.ended(id, failure)));
+            return outcome;
+        };
     }
 
     private static <T> Stages<T> inTurn(Stages<T> work) {

@@ -1,10 +1,10 @@
 package io.keplerfs.files.context;
-import io.keplerfs.base.async.ClientRequest;
 
 import io.keplerfs.IndeterminateException;
 import io.keplerfs.KeplerException;
 import io.keplerfs.UnavailableException;
 import io.keplerfs.Waiting;
+import io.keplerfs.base.async.ClientRequest;
 import io.keplerfs.base.async.Deadline;
 import io.keplerfs.base.async.Loop;
 import io.keplerfs.base.async.Patience;
@@ -126,6 +126,13 @@ public final class CallContext implements Patience {
     private static KeplerException inDoubt(UnavailableException why, VersionId id) {
         String advice = ". The write may still appear. Repeating version " + id + " is safe";
         return new IndeterminateException(why.getMessage() + advice, id, why.getCause());
+    }
+
+    /** The id of a write that has ended. Empty if its caller may still repeat it, or if a fast write has yet to be delivered. */
+    Optional<VersionId> idWithOutcome() {
+        return commit.isDone() && !isCancelled() && !givenUp && !demand.isLocal()
+                ? Optional.of(commit.join())
+                : Optional.empty();
     }
 
     /** Whether the caller has given up before the commit. */

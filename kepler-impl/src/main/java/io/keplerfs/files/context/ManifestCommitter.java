@@ -49,7 +49,10 @@ public record ManifestCommitter(
 
     /** Commits a change of a record under a new id, which the caller need not know. */
     public CompletableFuture<ChangeResult.Done> commit(RegisterKey key, ChangeFunction change, Duration timeout) {
-        return newId().thenCompose(id -> commit(key, id, change, timeout));
+        return registers
+                .chosenOrNewVersion(Optional.empty())
+                .thenCompose(id ->
+                        commit(key, id, change, timeout).whenComplete((done, failure) -> registers.ended(id, failure)));
     }
 
     /** Commits the first attempt to change a record of a reserved bucket, on a majority. */

@@ -1,6 +1,5 @@
 package io.keplerfs.gateway.http;
 
-
 import io.keplerfs.gateway.http.call.BrowserGuard;
 import io.keplerfs.gateway.http.call.Endpoint;
 import io.keplerfs.gateway.http.call.Exchange;

@@ -1,12 +1,12 @@
 package io.keplerfs.gateway.web;
-import java.util.Optional;
-import io.keplerfs.base.async.ClientRequest;
 
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
+import io.keplerfs.base.async.ClientRequest;
 import io.keplerfs.base.async.Patience;
 import io.netty.channel.ChannelHandlerContext;
 import java.time.Duration;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;

@@ -1,6 +1,4 @@
 package io.keplerfs.gateway.http.call;
-import io.keplerfs.base.wire.Frames;
-import io.keplerfs.base.async.ClientRequest;
 
 import com.google.gson.JsonObject;
 import io.keplerfs.DeleteOptions;
@@ -9,6 +7,8 @@ import io.keplerfs.GetOptions;
 import io.keplerfs.ListOptions;
 import io.keplerfs.PutOptions;
 import io.keplerfs.access.AccessJson;
+import io.keplerfs.base.async.ClientRequest;
+import io.keplerfs.base.wire.Frames;
 import io.keplerfs.base.wire.InheritHeader;
 import io.keplerfs.gateway.web.message.Problem;
 import io.keplerfs.gateway.web.message.RefusedRequestException;
