@@ -73,7 +73,7 @@ function showPictures(pictures) {
 function tile(picture) {
   const item = $('tile').content.firstElementChild.cloneNode(true);
   item.dataset.id = picture.id;
-  item.querySelector('img').src = `pictures/${picture.id}`;
+  item.querySelector('img').src = `pictures/${picture.id}/thumbnail`;
   item.querySelector('strong').textContent = picture.name;
   item.querySelector('span').textContent = `added through ${picture.addedThrough}`;
   item.querySelector('button').onclick = () => view(picture);

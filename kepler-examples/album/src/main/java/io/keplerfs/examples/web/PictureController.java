@@ -1,18 +1,22 @@
 package io.keplerfs.examples.web;
 
 import io.keplerfs.Bucket;
+import io.keplerfs.FileSnapshot;
 import io.keplerfs.KeplerNode;
 import io.keplerfs.ListOptions;
 import io.keplerfs.ListPage;
 import io.keplerfs.PutOptions;
+import io.keplerfs.spring.DownloadOptions;
 import io.keplerfs.spring.KeplerTemplate;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.URI;
+import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.UUID;
+import javax.imageio.IIOException;
 import org.jspecify.annotations.Nullable;
 import org.springframework.core.io.InputStreamSource;
 import org.springframework.core.io.Resource;
@@ -35,6 +39,10 @@ import org.springframework.web.multipart.MultipartFile;
 class PictureController {
     private static final int PAGE_SIZE = 60;
     private static final int MAX_NAME_CHARACTERS = 200;
+
+    /** An id never means another picture. */
+    private static final DownloadOptions KEPT_BY_BROWSER =
+            DownloadOptions.inline().withMaxAge(Duration.ofHours(1));
 
     /** @param next the parameter {@code after} of the following page. Null on the last one */
     record Page(List<Picture> pictures, @Nullable String next) {}
@@ -70,7 +78,18 @@ class PictureController {
     /** Streams the picture, with its ETag and with ranges. */
     @GetMapping("/{id}")
     ResponseEntity<Resource> get(@PathVariable String id, RequestEntity<Void> request) throws IOException {
-        return template.respond(pictures, id, request);
+        return template.respond(pictures, id, KEPT_BY_BROWSER, request);
+    }
+
+    /** The first request makes the thumbnail, and all instances then serve it. KeplerFS deletes it after its picture. */
+    @GetMapping("/{id}/thumbnail")
+    ResponseEntity<Resource> thumbnail(@PathVariable String id, RequestEntity<Void> request) throws IOException {
+        try {
+            FileSnapshot thumbnail = template.variant(pictures, id, Thumbnail.NAME, Thumbnail::write);
+            return template.respond(thumbnail, KEPT_BY_BROWSER, request);
+        } catch (IIOException notForTheJdk) {
+            return get(id, request); // A browser can show more than the JDK can read.
+        }
     }
 
     @DeleteMapping("/{id}")

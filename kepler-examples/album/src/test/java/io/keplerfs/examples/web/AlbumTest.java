@@ -5,10 +5,21 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import java.awt.image.BufferedImage;
+import java.io.ByteArrayInputStream;
+import java.io.ByteArrayOutputStream;
 import java.net.http.HttpResponse;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.Arrays;
+import java.util.HexFormat;
+import java.util.List;
+import javax.imageio.IIOImage;
+import javax.imageio.ImageIO;
+import javax.imageio.ImageWriteParam;
+import javax.imageio.ImageWriter;
+import javax.imageio.stream.ImageOutputStream;
+import javax.imageio.stream.MemoryCacheImageOutputStream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -60,6 +71,63 @@ class AlbumTest {
         assertThat(album.delete(path).statusCode()).isEqualTo(204);
         assertThat(album.get(path).statusCode()).isEqualTo(404);
         assertThat(text(album.get("/pictures"))).doesNotContain(name);
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"png", "jpeg", "gif"})
+    void aThumbnailIsMadeOnceAndGoesWithItsPicture(String format) throws Exception {
+        String path = add(picture(format, 1000, 1));
+
+        HttpResponse<byte[]> thumbnail = album.get(path + "/thumbnail");
+        assertThat(ImageIO.read(new ByteArrayInputStream(thumbnail.body())).getWidth())
+                .isEqualTo(480);
+        assertThat(thumbnail.headers().firstValue("Content-Type")).contains("image/" + format);
+        assertThat(thumbnail.headers().firstValue("Cache-Control")).contains("private, max-age=3600");
+        assertThat(album.get(path + "/thumbnail").headers().firstValue("ETag"))
+                .isEqualTo(thumbnail.headers().firstValue("ETag"));
+
+        album.delete(path);
+        assertThat(album.get(path + "/thumbnail").statusCode()).isEqualTo(404);
+    }
+
+    @Test
+    void theThumbnailOfAPhotoThatWasTakenUprightIsUpright() throws Exception {
+        ByteArrayOutputStream wide = new ByteArrayOutputStream();
+        ImageIO.write(new BufferedImage(960, 480, BufferedImage.TYPE_INT_RGB), "jpeg", wide);
+        byte[] turnRight = HexFormat.of()
+                .parseHex("ffe10022" + "457869660000" + "4d4d002a00000008" + "0001" + "011200030000000100060000"
+                        + "00000000");
+        int afterJfif = 20;
+        ByteArrayOutputStream photo = new ByteArrayOutputStream();
+        photo.write(wide.toByteArray(), 0, afterJfif);
+        photo.write(turnRight);
+        photo.write(wide.toByteArray(), afterJfif, wide.size() - afterJfif);
+
+        BufferedImage thumbnail = ImageIO.read(new ByteArrayInputStream(
+                album.get(add(photo.toByteArray()) + "/thumbnail").body()));
+
+        assertThat(List.of(thumbnail.getWidth(), thumbnail.getHeight())).containsExactly(240, 480);
+    }
+
+    @Test
+    void aDamagedOrProgressivePictureIsItsOwnThumbnail() throws Exception {
+        ImageWriter writer = ImageIO.getImageWritersByFormatName("jpeg").next();
+        ImageWriteParam inScans = writer.getDefaultWriteParam();
+        inScans.setProgressiveMode(ImageWriteParam.MODE_DEFAULT);
+        ByteArrayOutputStream progressive = new ByteArrayOutputStream();
+        try (ImageOutputStream out = new MemoryCacheImageOutputStream(progressive)) {
+            writer.setOutput(out);
+            writer.write(
+                    null, new IIOImage(new BufferedImage(600, 600, BufferedImage.TYPE_INT_RGB), null, null), inScans);
+        }
+
+        for (byte[] content : List.of(progressive.toByteArray(), Arrays.copyOf(picture("png", 600, 1), 5000))) {
+            assertThat(album.get(add(content) + "/thumbnail").body()).isEqualTo(content);
+        }
+    }
+
+    private String add(byte[] content) throws Exception {
+        return album.upload("photo", content).headers().firstValue("Location").orElseThrow();
     }
 
     @Test
