@@ -68,7 +68,17 @@ public final class DeleteOptions {
 
     /** As {@link #withIfPresent()}, and the current version must have this {@linkplain FileInfo#hasTag tag}. */
     public DeleteOptions withIfTag(String tag) {
-        return withIfPresent().with(changed -> changed.ifTag = Optional.of(tag));
+        return withRequired(Trait.of(tag));
+    }
+
+    /**
+     * Internal: {@link #withIfTag} for the conditions of KeplerFS itself.
+     *
+     * @hidden
+     */
+    @SuppressWarnings("InvalidBlockTag")
+    public DeleteOptions withRequired(Trait trait) {
+        return withIfPresent().with(changed -> changed.required = Optional.of(trait));
     }
 
     /**
@@ -81,7 +91,7 @@ public final class DeleteOptions {
         if (values.ifMatch.orElse("*").equals("*")) {
             throw new IllegalArgumentException("a claim is on one version, so name that with ifMatch first");
         }
-        return withIfTag(new Trait.Claim(values.ifMatch.orElseThrow(), isClaimed).tag());
+        return withRequired(new Trait.Claim(values.ifMatch.orElseThrow(), isClaimed));
     }
 
     /** Lets {@link Versions#delete} remove a version in spite of a retention of the mode {@link Hold.Mode#GOVERNANCE}. */
@@ -143,7 +153,7 @@ public final class DeleteOptions {
     /** See {@link #withIfClaimed}. Empty for no such condition. */
     public Optional<Boolean> ifClaimed() {
         String etag = ifMatch().orElse("");
-        return Trait.of(ifTag().orElse("")) instanceof Trait.Claim claim
+        return values.required.orElse(null) instanceof Trait.Claim claim
                         && claim.etag().equals(etag)
                 ? Optional.of(claim.isClaimed())
                 : Optional.empty();
@@ -151,7 +161,17 @@ public final class DeleteOptions {
 
     /** The tag that the current version must have. Empty for no such condition. */
     public Optional<String> ifTag() {
-        return values.ifTag;
+        return values.required.map(Trait::tag);
+    }
+
+    /**
+     * Internal: {@link #ifTag()} with its type.
+     *
+     * @hidden
+     */
+    @SuppressWarnings("InvalidBlockTag")
+    public Optional<Trait> required() {
+        return values.required;
     }
 
     /** True after {@link #withHoldOverridden()}. */
@@ -195,7 +215,7 @@ public final class DeleteOptions {
                 .with("durability", values.durability)
                 .with("ifMatch", values.ifMatch)
                 .with("onlyIfPresent", values.onlyIfPresent)
-                .with("ifTag", values.ifTag)
+                .with("ifTag", ifTag())
                 .with("overridesHold", values.overridesHold)
                 .with("fencingToken", values.fencingToken)
                 .with("version", values.version)
@@ -215,7 +235,7 @@ public final class DeleteOptions {
         Durability durability = Durability.QUORUM;
         Optional<String> ifMatch = Optional.empty();
         boolean onlyIfPresent;
-        Optional<String> ifTag = Optional.empty();
+        Optional<Trait> required = Optional.empty();
         boolean overridesHold;
         OptionalLong fencingToken = OptionalLong.empty();
         Optional<VersionId> version = Optional.empty();
@@ -228,7 +248,7 @@ public final class DeleteOptions {
             durability = from.durability;
             ifMatch = from.ifMatch;
             onlyIfPresent = from.onlyIfPresent;
-            ifTag = from.ifTag;
+            required = from.required;
             overridesHold = from.overridesHold;
             fencingToken = from.fencingToken;
             version = from.version;
@@ -238,7 +258,7 @@ public final class DeleteOptions {
 
         List<Object> all() {
             return List.of(
-                    durability, ifMatch, onlyIfPresent, ifTag, overridesHold, fencingToken, version, retry, timeout);
+                    durability, ifMatch, onlyIfPresent, required, overridesHold, fencingToken, version, retry, timeout);
         }
     }
 }

@@ -21,6 +21,9 @@ import org.jspecify.annotations.Nullable;
  *     {@link PartUpload#complete} has none if the node of the first one has died
  * @param notes what the writer keeps beside the version
  * @param versioned whether it was written while the bucket kept {@link Versions}
+ * @param fileId tells a file that has changed from one that has replaced it. A put or a copy makes a new file, whose id is that of its
+ *     version. An append, a change of a part or of the notes, and a move within the bucket keep the id. Below format level 7, and after
+ *     a restore, each version has its own
  */
 public record FileInfo(
         String bucket,
@@ -32,12 +35,28 @@ public record FileInfo(
         Instant modifiedAt,
         Optional<Receipt> receipt,
         Notes notes,
-        boolean versioned) {
+        boolean versioned,
+        VersionId fileId) {
     /** The content type of a file that was put without one. */
     public static final String DEFAULT_CONTENT_TYPE = "application/octet-stream";
 
     public FileInfo {
         metadata = Map.copyOf(metadata);
+    }
+
+    /** Describes the first version of a file. */
+    public FileInfo(
+            String bucket,
+            String key,
+            long sizeBytes,
+            VersionId version,
+            String contentType,
+            Map<String, String> metadata,
+            Instant modifiedAt,
+            Optional<Receipt> receipt,
+            Notes notes,
+            boolean versioned) {
+        this(bucket, key, sizeBytes, version, contentType, metadata, modifiedAt, receipt, notes, versioned, version);
     }
 
     /** The tag of the notes, or the {@link #etag()} if they have none. */
@@ -66,7 +85,7 @@ public record FileInfo(
     /** Replaces {@link #notes()}. */
     public FileInfo withNotes(Notes value) {
         return new FileInfo(
-                bucket, key, sizeBytes, version, contentType, metadata, modifiedAt, receipt, value, versioned);
+                bucket, key, sizeBytes, version, contentType, metadata, modifiedAt, receipt, value, versioned, fileId);
     }
 
     /** Replaces {@link #receipt()}. Null for none. */
@@ -81,6 +100,7 @@ public record FileInfo(
                 modifiedAt,
                 Optional.ofNullable(writeReceipt),
                 notes,
-                versioned);
+                versioned,
+                fileId);
     }
 }

@@ -22,7 +22,8 @@ public final class UnavailableException extends KeplerException {
     private enum Kind {
         OUTAGE,
         NO_SPACE,
-        CLOSED
+        CLOSED,
+        IN_MOVE
     }
 
     /** @param message what happened, with which values, and what to do */
@@ -85,6 +86,26 @@ public final class UnavailableException extends KeplerException {
     /** True if the application has closed the node or client that it called. Another try through it cannot succeed. */
     public boolean isClosed() {
         return kind == Kind.CLOSED;
+    }
+
+    /**
+     * Internal: makes the exception for a write that a move must precede.
+     *
+     * @hidden
+     */
+    @SuppressWarnings("InvalidBlockTag") // Error Prone does not know @hidden
+    public static UnavailableException inMove(String message) {
+        return new UnavailableException(message, DEFAULT_RETRY, Kind.IN_MOVE, null);
+    }
+
+    /**
+     * Internal: true for the exception of {@code inMove}.
+     *
+     * @hidden
+     */
+    @SuppressWarnings("InvalidBlockTag")
+    public boolean isInMove() {
+        return kind == Kind.IN_MOVE;
     }
 
     /** The same outcome with the stack of the caller. */

@@ -11,7 +11,8 @@ import java.util.Optional;
  * @param versions in byte order of their keys, and of each key the newest first
  * @param commonPrefixes in byte order. Empty without a {@link ListOptions#delimiter()}
  * @param next the {@link ListOptions#after()} of the following page. Empty on the last page
- * @param nextVersion the last version of this page, unless the page ends with a common prefix or is the last one
+ * @param nextVersion where the following page begins among the versions of that key. It is a cursor, and need not be the id of a
+ *     version. Empty if the page ends with a common prefix or is the last one
  */
 public record VersionPage(
         List<FileVersion> versions,

@@ -30,9 +30,9 @@ public interface Versions {
     /**
      * Lists one page, markers included. The consistency of the options does not count.
      *
-     * @param afterVersion a version of the key {@link ListOptions#after()}. The page then begins with the older versions of that key.
-     *     If this version was removed meanwhile, the page begins at the first lower id. It may then repeat versions whose writes
-     *     overlapped with that one
+     * @param afterVersion the {@link VersionPage#nextVersion()} of the page before. The page then begins with the older versions of the
+     *     key {@link ListOptions#after()}, whatever was removed meanwhile. It can also be the id of a version of that key. If that version
+     *     is gone, the page begins at the first lower id
      */
     default VersionPage listPage(ListOptions options, Optional<VersionId> afterVersion) throws KeplerException {
         return Waiting.forResult(Waiting.withoutCallbackExecutor(this).listPageAsync(options, afterVersion));

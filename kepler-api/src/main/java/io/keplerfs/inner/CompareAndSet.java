@@ -10,7 +10,7 @@ import java.util.function.Supplier;
 /** Repeats a read and a conditional write for as long as other writers come in between. */
 public final class CompareAndSet {
     /** Each lost attempt means that another writer has succeeded. So this many writers at once all succeed. */
-    private static final int MOST_ATTEMPTS = 200;
+    static final int MOST_ATTEMPTS = 200;
 
     private CompareAndSet() {}
 

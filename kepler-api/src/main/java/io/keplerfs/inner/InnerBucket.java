@@ -8,6 +8,7 @@ import io.keplerfs.GetOptions;
 import io.keplerfs.InvalidRequestException;
 import io.keplerfs.KeplerException;
 import io.keplerfs.Notes;
+import io.keplerfs.PreconditionFailedException;
 import io.keplerfs.PutOptions;
 import io.keplerfs.Waiting;
 import io.keplerfs.values.VersionId;
@@ -48,7 +49,7 @@ public interface InnerBucket extends Bucket, InnerNotes {
     @Override
     default FileInfo annotate(String key, Optional<VersionId> version, UnaryOperator<Notes> change)
             throws KeplerException {
-        Annotation ofCurrent = new Annotation(this, change);
+
         return CompareAndSet.repeatBlocking(() -> {
             FileInfo seen = version.isPresent()
                     ? versions()
@@ -57,22 +58,44 @@ public interface InnerBucket extends Bucket, InnerNotes {
                     : head(key, GetOptions.defaults());
             return version.isPresent()
                     ? versions().replaceNotes(seen, change.apply(seen.notes()), false)
-                    : ofCurrent.attempt(seen);
+                    : CurrentNotes.OF_SAME_FILE.replace(this, seen, change.apply(seen.notes()));
         });
     }
 
     @Override
     default CompletableFuture<FileInfo> annotateAsync(
             String key, Optional<VersionId> version, UnaryOperator<Notes> change) {
-        Annotation ofCurrent = new Annotation(this, change);
+
         return CompareAndSet.repeat(() -> version.map(id -> versions()
                         .snapshotAsync(key, id, GetOptions.defaults().withStoredBytes())
                         .thenApply(FileSnapshot::info))
                 .orElseGet(() -> headAsync(key, GetOptions.defaults()))
                 .thenCompose(seen -> version.isPresent()
                         ? versions().replaceNotesAsync(seen, change.apply(seen.notes()), false)
-                        : ofCurrent.attemptAsync(seen)));
+                        : CurrentNotes.OF_SAME_FILE.replaceAsync(this, seen, change.apply(seen.notes()), false)));
     }
+
+    /** A claim names its keys, so only a bucket whose keys no wrapper changes can leave the rest of a move to the nodes. */
+    @Override
+    default FileInfo move(String from, String to, PutOptions options) throws KeplerException {
+        for (int attempt = 1; !from.equals(to) && KeyMove.suits(options); attempt++) {
+            VersionId fresh =
+                    Waiting.forResult(Waiting.withoutCallbackExecutor(this).newIdAsync());
+            KeyMove.Outcome outcome = new KeyMove(this, from, to, options, fresh).attempt();
+            if (outcome instanceof KeyMove.Moved moved) {
+                return moved.file();
+            } else if (outcome == KeyMove.Unmoved.NO_CLAIM) {
+                break;
+            } else if (options.version().isPresent() || attempt == CompareAndSet.MOST_ATTEMPTS) {
+                throw new PreconditionFailedException(name() + "/" + from
+                        + " was not moved, because somebody has changed it or " + to + " meanwhile");
+            }
+        }
+        return Bucket.super.move(from, to, options);
+    }
+
+    /** Makes the id for a write that several callers may send. It has the time of the cluster, as far as that is known. */
+    CompletableFuture<VersionId> newIdAsync();
 
     /** Whether a node of this process serves it. Its caller then needs no access key, and may choose the tags of parts. */
     boolean isEmbedded();

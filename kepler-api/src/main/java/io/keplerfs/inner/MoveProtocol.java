@@ -12,6 +12,7 @@ import io.keplerfs.IndeterminateException;
 import io.keplerfs.InvalidRequestException;
 import io.keplerfs.KeplerException;
 import io.keplerfs.NotFoundException;
+import io.keplerfs.Notes;
 import io.keplerfs.PreconditionFailedException;
 import io.keplerfs.PutOptions;
 import io.keplerfs.UnavailableException;
@@ -25,6 +26,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Function;
 import java.util.function.Predicate;
 
@@ -60,6 +62,38 @@ public record MoveProtocol(MoveSteps steps) {
         CLAIM_SENT,
         /** An earlier request with the same id has made it, and may have sent the copy too. */
         REPEATED
+    }
+
+    /**
+     * Runs all steps for a mover that is no node, with the outcomes of {@link #finish}.
+     *
+     * @param notes those of the source, as its copy shall have them
+     */
+    public CompletableFuture<Boolean> claimAndFinish(MoveClaim claim, FileInfo source, Notes notes) {
+        FileInfo claimed = source.withNotes(claim.addTo(notes));
+        AtomicInteger sent = new AtomicInteger();
+        return steps.untilKnown(PutOptions.defaults(), unused -> {
+                    sent.incrementAndGet();
+                    return steps.replaceNotes(source, claimed.notes()).thenApply(made -> true);
+                })
+                .exceptionallyCompose(onOutcome(failure -> {
+                    if (!(failure instanceof PreconditionFailedException)) {
+                        return failedFuture(failure);
+                    }
+                    // After a lost answer, the first attempt may be the reason.
+                    return sent.get() > 1 ? completedFuture(true) : wasMade(claim);
+                }))
+                // In a bucket with versions, the claim succeeds even on a version that was replaced meanwhile.
+                .thenCompose(
+                        maybeMade -> maybeMade ? finish(claim, claimed, Progress.CLAIM_SENT) : completedFuture(false));
+    }
+
+    /** Whether a refused claim is there all the same, or was completed by somebody else, because a proxy has sent it twice. */
+    private CompletableFuture<Boolean> wasMade(MoveClaim claim) {
+        return find(claim.sourceKey(), claim.source())
+                .thenCompose(source -> source.isPresent()
+                        ? completedFuture(source.flatMap(MoveClaim::on).equals(Optional.of(claim)))
+                        : find(claim.targetKey(), claim.id()).thenApply(Optional::isPresent));
     }
 
     /**
@@ -201,6 +235,11 @@ public record MoveProtocol(MoveSteps steps) {
                 .thenApply(isCopied -> isCopied ? COPIED : PENDING)
                 .exceptionallyCompose(onOutcome(failure -> stateOf(claim)))
                 .thenCompose(state -> act(state, claim, claimed, isStuck(claim)));
+    }
+
+    /** For a caller that cannot make the copy, and has not found it. Completes with whether it has released the claim. */
+    public CompletableFuture<Boolean> releaseIfStuck(MoveClaim claim, FileInfo claimed) {
+        return isStuck(claim) ? release(claim, claimed) : completedFuture(false);
     }
 
     private boolean isStuck(MoveClaim claim) {

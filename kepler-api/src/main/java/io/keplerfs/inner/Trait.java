@@ -12,8 +12,9 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * What a condition can require of the current version of a file, or exclude. Options, requests, forwarded writes and the records of
- * uploads carry a trait as a tag, which every release passes on. Only this type knows those texts, and none of them may ever change.
+ * What a condition can require of the current version of a file, or exclude. Options have it as a typed field, and so have
+ * forwarded writes and the records of uploads from format level 7 on. HTTP, lower levels and the wrappers of applications carry it as a
+ * tag. Only this type knows those texts, and none of them may ever change.
  */
 public sealed interface Trait {
     /** Decodes any tag, and loses nothing of it. */

@@ -159,10 +159,7 @@ final class UploadTrash {
         for (Function<Notes, Trait> same :
                 List.<Function<Notes, Trait>>of(Trait.SameNotes::of, Trait.SameNotes::apartFromS3)) {
             List<Optional<KeplerException>> outcomes = delete(
-                    files,
-                    open,
-                    file -> DeleteOptions.ifMatch(file.etag())
-                            .withIfTag(same.apply(file.notes()).tag()));
+                    files, open, file -> DeleteOptions.ifMatch(file.etag()).withRequired(same.apply(file.notes())));
             deleted.addAll(succeeded(open, outcomes, MOVED));
             open = refusedThoughUnchanged(open, outcomes);
         }

@@ -5,8 +5,8 @@ import io.keplerfs.KeplerException;
 import io.keplerfs.PutOptions;
 import io.keplerfs.UnavailableException;
 import io.keplerfs.nio.content.Draft;
-import io.keplerfs.nio.content.OwnLog;
 import io.keplerfs.nio.protocol.FileLocks;
+import io.keplerfs.values.VersionId;
 import io.keplerfs.work.Interrupts;
 import io.keplerfs.work.Interrupts.Step;
 import java.io.IOException;
@@ -14,7 +14,6 @@ import java.nio.ByteBuffer;
 import java.nio.file.NoSuchFileException;
 import java.time.Duration;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 
 /**
@@ -38,45 +37,36 @@ final class AppendingFile extends OpenFile {
     /** The size to which the file was truncated after its deletion. It takes the place of the size of the stored version. */
     private Optional<Long> unlinkedBytes = Optional.empty();
 
-    private OwnLog log;
+    /** The id of the file that the channel may truncate. */
+    private VersionId log;
+
+    /** The bytes that this file had when the channel came to it after a rotation. */
+    private long foreignBytes;
+
     private volatile boolean isOneRecord;
 
-    private AppendingFile(OpenRequest request, FileInfo found, PutOptions description) {
+    AppendingFile(OpenRequest request, FileInfo found, PutOptions description) {
         super(
                 request,
                 Optional.of(found),
                 description,
                 OpenFileState.CLEAN,
                 emptyDraft(request.path(), Draft.Parts.HELD, description));
-        log = new OwnLog(found);
-    }
-
-    static AppendingFile open(OpenRequest request, FileInfo found, PutOptions description) {
-        AppendingFile file = new AppendingFile(request, found, description);
-        file.noteCreationTime();
-        return file;
-    }
-
-    private synchronized void noteCreationTime() {
-        if (request().mayTruncateLog() && state().isLinked()) {
-            log.noteCreationTime(bucket());
-        }
+        log = found.fileId();
     }
 
     /** A lock counts as a new open. */
     @Override
     synchronized void hold(FileLocks.Region region) throws IOException {
         super.hold(region);
-        FileInfo locked = seen().orElseThrow();
-        if (!state().hasChanges() && !log.mayCut(locked, 0)) {
-            log = new OwnLog(locked);
+        if (!state().hasChanges()) {
+            log = seen().orElseThrow().fileId();
+            foreignBytes = 0;
         }
     }
 
-    @Override
-    synchronized void keepAttributes(Map<String, String> notes) {
-        super.keepAttributes(notes);
-        log.described(notes);
+    private boolean isOwnFrom(FileInfo file, long offset) {
+        return file.fileId().equals(log) && offset >= foreignBytes;
     }
 
     @Override
@@ -160,10 +150,10 @@ final class AppendingFile extends OpenFile {
             cutDraft(newSize);
         } else if (newSize >= storedBytes) {
             cutDraft(newSize - storedBytes);
-        } else if (log.mayCut(current.get(), newSize)) {
+        } else if (isOwnFrom(current.get(), newSize)) {
             FileInfo shorter =
                     nextVersion(state()).tryCut(current.get(), newSize).orElseThrow(this::refusedTruncation);
-            log.truncated(shorter);
+            log = shorter.fileId();
             goOnFrom(shorter);
         } else {
             throw refusedTruncation();
@@ -182,8 +172,8 @@ final class AppendingFile extends OpenFile {
         FileInfo longer = nextVersion(changes).append(draft());
         long offset = longer.sizeBytes() - draft().sizeBytes();
         storedSize().found(offset);
-        log.appended(longer, offset);
-        noteCreationTime();
+        foreignBytes = longer.fileId().equals(log) ? Math.min(foreignBytes, offset) : offset;
+        log = longer.fileId();
         return longer;
     }
 
@@ -208,7 +198,7 @@ final class AppendingFile extends OpenFile {
             // A scratch file must not adopt the file of somebody else, because its close would delete that.
             if (!isOneRecord
                     && (!request().deletesOnClose()
-                            || findCurrent().filter(file -> log.mayCut(file, 0)).isPresent())) {
+                            || findCurrent().filter(file -> isOwnFrom(file, 0)).isPresent())) {
                 translated(state(), this::store);
             }
         } catch (NoSuchFileException missing) {

@@ -18,8 +18,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * A file or a directory, as a lookup found it.
  *
- * <p>Access and creation time equal the modification time until they are set, which an appending channel does for the creation
- * time.
+ * <p>Access and creation time equal the modification time until they are set.
  *
  * @param stored the version of the file, or the marker of the directory if it has one
  * @param mayHaveChildren false if a listing has shown that no other key than the marker lies below the directory

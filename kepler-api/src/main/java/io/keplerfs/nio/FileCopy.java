@@ -355,8 +355,7 @@ record FileCopy(Entry source, BucketPath target, boolean replace, Kind kind) {
         Environment environment = target.getFileSystem().repeats().environment();
         return switch (kind) {
             case COPY -> FileNotes.ofPlainCopy(original.notes(), environment.now());
-            case COPY_WITH_ATTRIBUTES -> FileNotes.ofFullCopy(original, environment.random());
-            case MOVE -> FileNotes.withTimeOf(original);
+            case COPY_WITH_ATTRIBUTES, MOVE -> FileNotes.withTimeOf(original);
         };
     }
 

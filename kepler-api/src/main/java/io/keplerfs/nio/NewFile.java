@@ -4,12 +4,10 @@ import static java.nio.file.StandardOpenOption.CREATE_NEW;
 
 import io.keplerfs.FileInfo;
 import io.keplerfs.ForbiddenException;
-import io.keplerfs.Notes;
 import io.keplerfs.PutOptions;
 import io.keplerfs.nio.content.Draft;
 import io.keplerfs.nio.content.OverwriteRule;
 import io.keplerfs.nio.content.VersionReader;
-import io.keplerfs.nio.protocol.Environment;
 import io.keplerfs.nio.protocol.FileNotes;
 import io.keplerfs.nio.protocol.Reservations.Reservation;
 import io.keplerfs.work.Retry;
@@ -21,7 +19,6 @@ import java.nio.file.OpenOption;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
-import java.util.concurrent.atomic.AtomicInteger;
 
 /**
  * Creates a file that its open has not found. A {@linkplain OpenRequest#isPlain plain writer} creates it with its first store, and every
@@ -173,12 +170,7 @@ final class NewFile {
     private static Optional<OpenFile> tryCreate(OpenRequest request, PutOptions description) throws IOException {
         BucketPath path = request.path();
         try {
-            Environment environment = path.getFileSystem().repeats().environment();
-            Notes notes = request.mayTruncateLog()
-                    ? FileNotes.withDistinctCreation(description.notes(), environment.now(), environment.random())
-                    : description.notes();
-            FileInfo created = FileTree.putEmpty(
-                    path, path.key(), description.withNotes(notes).withContentTypeOf(path.key()));
+            FileInfo created = FileTree.putEmpty(path, path.key(), description.withContentTypeOf(path.key()));
             return Optional.of(OpenFile.toWrite(request, Optional.of(created), true, description));
         } catch (FileAlreadyExistsException lostRace) {
             return Optional.empty();
@@ -239,8 +231,7 @@ final class NewFile {
         BucketPath path = next.path();
         // A source can also end early without a failure.
         OverwriteRule asStalled = new OverwriteRule(OverwriteRule.Row.REPLACE, true, false);
-        AtomicInteger lostRaces = new AtomicInteger();
-        return path.getFileSystem().repeats().untilWon(path, () -> {
+        return path.getFileSystem().repeats().untilWon(path, next.description().timeout(), () -> {
             // The lookup comes first. If the reservation outlasts it, the file is not that of a later copy.
             Optional<FileInfo> current = FileTree.findFileToChange(path);
             boolean stores = isFragment
@@ -249,7 +240,7 @@ final class NewFile {
             if (!stores) {
                 return Optional.of(Optional.empty());
             }
-            var stored = next.tryStore(draft, asStalled, current, lostRaces.getAndIncrement());
+            var stored = next.tryStore(draft, asStalled, current);
             // An empty result asks for another attempt.
             return stored.isPresent() ? Optional.of(stored) : Optional.empty();
         });

@@ -27,14 +27,13 @@ import java.nio.file.StandardOpenOption;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.concurrent.atomic.AtomicInteger;
 
 /**
  * One store of an open file: its condition, and what the new version keeps of the old one.
  *
  * <p>An append or a patch drops the MD5 that rclone or s3cmd has stored in the metadata. It is forbidden if the file has the key
- * of an S3 client, or if it is public by its ACL and the access key lacks the permission {@code buckets}. {@code Files.write}
- * keeps the attributes that its open has found.
+ * of an S3 client, or if it is public by its ACL and the access key lacks the permission {@code buckets}. The commit keeps the
+ * attributes that the file has by then.
  *
  * @param seen the version that was opened, or stored last
  * @param truncated whether the draft began empty, whatever the file had
@@ -61,15 +60,14 @@ record NextVersion(
      * @param looksUp false if the first attempt assumes the version that was seen
      */
     FileInfo store(Draft draft, OverwriteRule rule, boolean looksUp) throws IOException {
-        Optional<FileInfo> first = looksUp ? Optional.empty() : tryStore(draft, rule, seen, 0);
-        AtomicInteger lostRaces = new AtomicInteger(looksUp ? 0 : 1);
+        Optional<FileInfo> first = looksUp ? Optional.empty() : tryStore(draft, rule, seen);
         return first.isPresent()
                 ? first.get()
                 : repeats()
                         .untilWon(
                                 path,
-                                () -> tryStore(
-                                        draft, rule, lookUp(rule.alwaysWins(draft)), lostRaces.getAndIncrement()));
+                                description.timeout(),
+                                () -> tryStore(draft, rule, lookUp(rule.alwaysWins(draft))));
     }
 
     private Optional<FileInfo> lookUp(boolean isForAttributes) throws IOException {
@@ -86,9 +84,8 @@ record NextVersion(
     }
 
     /** Empty if the name no longer has that version, and the rule must judge the next one. */
-    Optional<FileInfo> tryStore(Draft draft, OverwriteRule rule, Optional<FileInfo> current, int lostRaces)
-            throws IOException {
-        boolean hasCondition = rule.needsCondition(draft, lostRaces);
+    Optional<FileInfo> tryStore(Draft draft, OverwriteRule rule, Optional<FileInfo> current) throws IOException {
+        boolean hasCondition = !rule.alwaysWins(draft);
         try {
             Verdict verdict = follows(current) ? Verdict.STORE : rule.judge(draft, current);
             return Optional.of(
@@ -237,7 +234,7 @@ record NextVersion(
 
     /** Describes the version that follows this one. */
     private PutOptions optionsAfter(Optional<FileInfo> current, boolean isWhole) {
-        PutOptions options = description;
+        PutOptions options = isWhole ? description.withKeptAttributes() : description;
         Notes notes = current.map(
                         old -> isWhole ? FileNotes.afterReplacement(old.notes()) : FileNotes.afterChange(old.notes()))
                 .orElseGet(this::lastKnown);

@@ -103,7 +103,7 @@ abstract sealed class OpenFile implements Channel permits AppendingFile, Seekabl
     static OpenFile toWrite(OpenRequest request, Optional<FileInfo> found, boolean isCreated, PutOptions description)
             throws IOException {
         return request.appends()
-                ? AppendingFile.open(request, found.orElseThrow(), description)
+                ? new AppendingFile(request, found.orElseThrow(), description)
                 : SeekableFile.open(request, found, isCreated, description);
     }
 

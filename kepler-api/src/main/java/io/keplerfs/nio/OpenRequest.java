@@ -89,11 +89,6 @@ record OpenRequest(BucketPath path, Set<? extends OpenOption> options, Kind kind
         return options.contains(APPEND);
     }
 
-    /** Whether the caller appends through a channel. A stream cannot truncate. */
-    boolean mayTruncateLog() {
-        return appends() && kind != Kind.OUTPUT_STREAM;
-    }
-
     /** Whether the JDK copies a stream or a file of another provider. Its caller never sees the channel. */
     boolean isCopy() {
         return kind == Kind.COPY || kind == Kind.REPLACING_COPY;

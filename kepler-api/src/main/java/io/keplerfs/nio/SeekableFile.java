@@ -135,9 +135,16 @@ final class SeekableFile extends OpenFile {
         return Math.max(draft().sizeBytes(), storedBytes);
     }
 
-    /** Whether a truncation removes bytes of the current version. */
+    /** Whether a truncation removes bytes of the current version. Throws if the name has another file than the channel, or none. */
     private boolean cutsCurrent(long newSize) throws IOException {
-        long storedBytes = sizeOf(findCurrent());
+        Optional<FileInfo> current = findCurrent();
+        if (state().isLinked()
+                && seen().isPresent()
+                && !current.map(FileInfo::fileId).equals(seen().map(FileInfo::fileId))) {
+            // The file may have grown, and may live on under another name.
+            throw refusedTruncation();
+        }
+        long storedBytes = sizeOf(current);
         return newSize < storedBytes && mayCut(newSize, storedBytes);
     }
 

@@ -40,7 +40,10 @@ final class FileHeaders {
                     Instant.parse(required(response, "X-Kepler-Modified-At")),
                     Optional.empty(),
                     notes(response),
-                    "true".equals(response.header("X-Kepler-Versioned")));
+                    "true".equals(response.header("X-Kepler-Versioned")),
+                    Optional.ofNullable(response.header("X-Kepler-File-Id"))
+                            .map(VersionId::parse)
+                            .orElseGet(() -> version(response)));
         } catch (IllegalArgumentException | IllegalStateException | JsonParseException | DateTimeException wrong) {
             throw malformed(response, String.valueOf(wrong.getMessage()));
         }

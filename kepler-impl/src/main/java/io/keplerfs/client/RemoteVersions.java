@@ -81,14 +81,20 @@ record RemoteVersions(String bucket, RequestFactory requests, GatewayClient clie
                 as(UNFILTERED.file()));
     }
 
-    CompletableFuture<FileInfo> replaceCurrentNotes(FileInfo seen, Notes notes, boolean overrideHold) {
+    CompletableFuture<FileInfo> replaceCurrentNotes(FileInfo seen, Notes notes, boolean overrideHold, boolean ifFile) {
+        if (ifFile && seen.fileId().equals(seen.version())) {
+            // The gateway may be of the last release, which tells no id of a file, and takes none.
+            return replaceNotesIfCurrent(seen, notes, overrideHold);
+        }
         return client.write(
                 () -> requests.replace(
                         "change the notes of " + bucket + "/" + seen.key(),
                         () -> url(ApiUrls.notes(bucket, seen.key()), seen.version(), overrideHold)
                                 .newBuilder()
                                 .removeAllQueryParameters("version")
-                                .addQueryParameter("current", "true")
+                                .addQueryParameter(
+                                        ifFile ? "ifFile" : "current",
+                                        ifFile ? seen.fileId().toString() : "true")
                                 .build(),
                         NotesJson.etagOfAnyVersion(seen),
                         NotesJson.of(notes)),

@@ -373,6 +373,9 @@ final class RequestFactory {
             if (options.inherits()) {
                 headers.add(InheritHeader.NAME, "true");
             }
+            if (options.keepsAttributes()) {
+                headers.add(InheritHeader.ATTRIBUTES, "true");
+            }
             FileHeaders.addMetadata(options.metadata(), headers);
             conditions(headers, options.ifMatch(), options.fencingToken());
             if (options.onlyIfAbsent()) {

@@ -30,7 +30,6 @@ import io.keplerfs.files.format.History;
 import io.keplerfs.files.format.NameRules;
 import io.keplerfs.files.format.StoredVersion;
 import io.keplerfs.files.lookup.VersionLister;
-import io.keplerfs.inner.Annotation;
 import io.keplerfs.inner.CurrentNotes;
 import io.keplerfs.inner.KeyState;
 import io.keplerfs.spi.RegisterKey;
@@ -160,15 +159,17 @@ record EmbeddedVersions(String bucket, FileServices services, AsyncCalls calls)
         return changed;
     }
 
-    CompletableFuture<FileInfo> replaceCurrentNotes(FileInfo seen, Notes notes, boolean overridesHold) {
-        FileChange.NotesEdit edit = present -> ifUnchanged(
-                present, CurrentNotes.withKeyOf(present, seen.notes()), CurrentNotes.withKeyOf(present, notes));
+    CompletableFuture<FileInfo> replaceCurrentNotes(FileInfo seen, Notes notes, boolean overridesHold, boolean ifFile) {
+        FileChange.NotesEdit edit = present -> {
+            if (ifFile && !present.fileId().equals(seen.fileId())) {
+                throw CurrentNotes.replaced(seen);
+            }
+            return ifUnchanged(
+                    present, CurrentNotes.withKeyOf(present, seen.notes()), CurrentNotes.withKeyOf(present, notes));
+        };
         CompletableFuture<FileInfo> changed = change(
                 seen, notes, new FileChange.NewNotes(Optional.empty(), edit, overridesHold, false), file -> file);
-        if (Annotation.isMarked(seen.notes()) && !Annotation.isMarked(notes)) {
-            // The earlier attempts of this caller may have paused the appends.
-            services.rightOfWay.watchCurrentNotes(bucket, seen, changed);
-        }
+        services.rightOfWay.watchCurrentNotes(bucket, seen, changed);
         return changed;
     }
 
@@ -217,9 +218,7 @@ record EmbeddedVersions(String bucket, FileServices services, AsyncCalls calls)
             return requireWithDate(call.left())
                     .thenApply(record -> record.registerOf(bucket, key))
                     .thenCompose(register -> !change.rewraps() && FileRules.awaitsMove(seen, notes)
-                            ? services.paths
-                                    .awaitMove(register, seen.version(), call)
-                                    .thenApply(ended -> register)
+                            ? services.paths.awaitEnd(register, call).thenApply(ended -> register)
                             : completedFuture(register))
                     .thenCompose(register -> services.quotas.commitNotes(
                             register,

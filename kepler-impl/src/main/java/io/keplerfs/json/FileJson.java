@@ -127,7 +127,13 @@ public record FileJson(UnaryOperator<Notes> shown) {
             Notes notes = json.fieldUnless(Notes.NONE, "notes", file -> shown.apply(file.notes()), NOTES);
             boolean versioned = json.fieldUnless(false, "versioned", FileInfo::versioned, BOOLEAN);
             Optional<Receipt> receipt = json.optional("receipt", FileInfo::receipt, RECEIPT);
-            return new FileInfo(bucket, key, size, version, type, metadata, modifiedAt, receipt, notes, versioned);
+            VersionId fileId = json.optional(
+                            "fileId",
+                            file -> Optional.of(file.fileId()).filter(id -> !id.equals(file.version())),
+                            VERSION_ID)
+                    .orElse(version);
+            return new FileInfo(
+                    bucket, key, size, version, type, metadata, modifiedAt, receipt, notes, versioned, fileId);
         });
     }
 

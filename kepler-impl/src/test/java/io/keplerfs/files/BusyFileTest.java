@@ -15,11 +15,11 @@ import io.keplerfs.Notes;
 import io.keplerfs.Piece;
 import io.keplerfs.PreconditionFailedException;
 import io.keplerfs.PutOptions;
+import io.keplerfs.UnavailableException;
 import io.keplerfs.admin.Quota;
 import io.keplerfs.base.async.AsyncAppends;
 import io.keplerfs.base.async.Futures;
 import io.keplerfs.base.wire.FormatLevel;
-import io.keplerfs.inner.Annotation;
 import io.keplerfs.inner.InnerBucket;
 import io.keplerfs.inner.MoveClaim;
 import io.keplerfs.inner.PathChange;
@@ -30,6 +30,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Supplier;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -95,29 +96,6 @@ class BusyFileTest {
         cluster.await(appender);
         cluster.await(append(KEY, "."));
         assertThat(content(KEY)).matches("\\.+");
-    }
-
-    @ParameterizedTest
-    @CsvSource({"false", "true"})
-    void anAsyncFunctionThatEachAppendOvertakesRunsThreeTimes(boolean fails) {
-        cluster.await(append(KEY, "start;"));
-        AtomicInteger runs = new AtomicInteger();
-        Annotation annotation = new Annotation(InnerBucket.require(bucket(2)), notes -> {
-            if (runs.incrementAndGet() == 3 && fails) {
-                throw new IllegalStateException("broken");
-            }
-            return counted(notes);
-        });
-
-        for (int attempt = 1; attempt <= 3; attempt++) {
-            FileInfo seen = head();
-            cluster.await(append(KEY, "."));
-            CompletableFuture<FileInfo> outcome = annotation.attemptAsync(seen);
-            cluster.until(outcome::isDone);
-            assertThat(outcome.isCompletedExceptionally()).isEqualTo(attempt < 3 || fails);
-        }
-
-        assertThat(head().notes()).isEqualTo(fails ? Notes.NONE : counted(Notes.NONE));
     }
 
     @ParameterizedTest
@@ -189,15 +167,17 @@ class BusyFileTest {
     }
 
     @Test
-    void aNotePassesAClaimThatNoNodeCanEnd() {
+    void aNoteFailsUntilAClaimThatNoNodeCanEndIsReleased() {
         claim("the key as a wrapper shows it");
 
-        CompletableFuture<FileInfo> noted = bucket(1).annotateAsync(KEY, Optional.empty(), BusyFileTest::counted);
-        cluster.pass(Duration.ofSeconds(1));
-        assertThat(noted).isNotDone();
+        assertThat(cluster.failureOf(bucket(1).annotateAsync(KEY, Optional.empty(), BusyFileTest::counted)))
+                .isInstanceOf(UnavailableException.class);
+        assertThat(head().notes().pairs()).doesNotContainKey("count");
 
-        cluster.await(noted);
+        cluster.pass(Duration.ofMinutes(5));
+        cluster.await(bucket(1).annotateAsync(KEY, Optional.empty(), BusyFileTest::counted));
         assertThat(head().notes().pairs()).containsEntry("count", "I");
+        assertThat(MoveClaim.isOpenIn(head())).isFalse();
     }
 
     @ParameterizedTest
@@ -242,16 +222,32 @@ class BusyFileTest {
         assertThat(content("log.1")).isEqualTo(target);
     }
 
-    @Test
-    void anAppendPassesAClaimThatNoNodeCanEnd() {
+    @ParameterizedTest
+    @CsvSource({"false, old;new;", "true, new;"})
+    void aWriteFailsUntilAClaimThatNoNodeCanEndIsReleased(boolean isPut, String result) {
+        setVersioning(BucketSettings.Versioning.ON);
         claim("the key as a wrapper shows it");
+        Supplier<CompletableFuture<FileInfo>> write =
+                () -> isPut ? cluster.putLater(1, KEY, "new;".getBytes(UTF_8)) : append(KEY, "new;");
 
-        CompletableFuture<FileInfo> append = append(KEY, "new;");
-        cluster.pass(Duration.ofSeconds(1));
-        assertThat(append).isNotDone();
+        assertThat(cluster.failureOf(write.get())).isInstanceOf(UnavailableException.class);
+        assertThat(content(KEY)).isEqualTo("old;");
 
-        cluster.await(append);
-        assertThat(content(KEY)).isEqualTo("old;new;");
+        cluster.pass(Duration.ofMinutes(5));
+        cluster.await(write.get());
+        assertThat(content(KEY)).isEqualTo(result);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"ON"})
+    void aPutEndsTheMoveOfTheFileThatItWouldReplace(BucketSettings.Versioning versioning) {
+        setVersioning(versioning);
+        claim(KEY);
+
+        cluster.put(3, KEY, "new;".getBytes(UTF_8));
+
+        assertThat(content(KEY)).isEqualTo("new;");
+        assertThat(content("log.1")).isEqualTo("old;");
     }
 
     @Test

@@ -7,6 +7,7 @@ import io.keplerfs.ListOptions;
 import io.keplerfs.Piece;
 import io.keplerfs.PreconditionFailedException;
 import io.keplerfs.PutOptions;
+import io.keplerfs.UnavailableException;
 import io.keplerfs.base.async.AsyncAppends;
 import io.keplerfs.base.wire.FormatLevel;
 import io.keplerfs.inner.InnerBucket;
@@ -182,6 +183,8 @@ class PathChangesTest {
         cluster.put(1, "hot/a", OLD);
         claim("hot/", "a", "b");
 
+        assertThat(cluster.failureOf(append("hot/a"))).isInstanceOf(UnavailableException.class);
+        cluster.pass(Duration.ofMinutes(5));
         assertThat(cluster.await(append("hot/a")).sizeBytes()).isEqualTo(OLD.length + NEW.length);
         assertThat(keys()).containsExactly("hot/a");
     }

@@ -6,6 +6,7 @@ import static io.keplerfs.files.VirtualCluster.HOUR;
 import static io.keplerfs.files.VirtualCluster.content;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.google.common.collect.Iterables;
 import io.keplerfs.BucketSettings.Versioning;
 import io.keplerfs.Consistency;
 import io.keplerfs.DeleteOptions;
@@ -384,7 +385,8 @@ class VersionsTest {
 
         assertThat(bucket.list(
                         ListOptions.prefix("").withPageSize(3),
-                        page -> page.nextVersion().ifPresent(last -> bucket.remove("a", last))))
+                        page -> bucket.remove(
+                                "a", Iterables.getLast(page.versions()).file().version())))
                 .map(version -> version.file().version())
                 .isEqualTo(ids);
     }

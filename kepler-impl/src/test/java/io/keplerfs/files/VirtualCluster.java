@@ -94,7 +94,7 @@ public final class VirtualCluster {
     final SimLoop loop = world.loop;
     public final FaultyNetwork network = world.network();
     final List<Node> nodes = new ArrayList<>();
-    private final String fault;
+    private String fault;
     private final UnaryOperator<Store> disk;
 
     /** A node that shows the parts of its present run. */
@@ -274,6 +274,15 @@ public final class VirtualCluster {
             nodes.forEach(node -> node.rpc.compareRuns());
         }
         pass(Duration.ofMillis(500));
+    }
+
+    /** Restarts the nodes with all their jobs, because a rise needs a change of the view. */
+    void raiseLevel() {
+        fault = "";
+        nodes.forEach(Node::restart);
+        pass(Duration.ofSeconds(10));
+        await(node(1).levels().finish());
+        pass(Duration.ofSeconds(5));
     }
 
     /** Adds a node, which has yet to join. */

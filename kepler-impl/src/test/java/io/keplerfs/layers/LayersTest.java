@@ -23,7 +23,6 @@ import io.keplerfs.KeplerNode;
 import io.keplerfs.Waiting;
 import io.keplerfs.admin.ClusterAdmin;
 import io.keplerfs.admin.NodeAdmin;
-import io.keplerfs.inner.Annotation;
 import io.keplerfs.inner.CurrentNotes;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -315,7 +314,7 @@ class LayersTest {
     void waitingAndNotesStayBelowTheBucket() {
         noClasses()
                 .that()
-                .belongToAnyOf(Waiting.class, CurrentNotes.class, Annotation.class)
+                .belongToAnyOf(Waiting.class, CurrentNotes.class)
                 .should()
                 .transitivelyDependOnClassesThat()
                 .belongToAnyOf(Bucket.class)

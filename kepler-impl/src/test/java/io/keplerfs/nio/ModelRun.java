@@ -10,6 +10,7 @@ import static java.nio.file.StandardOpenOption.CREATE;
 import static java.nio.file.StandardOpenOption.READ;
 import static java.nio.file.StandardOpenOption.WRITE;
 
+import com.google.common.collect.Streams;
 import io.keplerfs.Bucket;
 import io.keplerfs.FileInfo;
 import io.keplerfs.IndeterminateException;
@@ -45,34 +46,57 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** Makes one sequence of calls on one thread. After each call, it compares content, permissions and time of every name with the model. */
+/**
+ * Makes one sequence of calls on one thread. After each call, it compares content, permissions and time of every name with the model.
+ *
+ * <p>In a run with overlaps, a call on a name happens within the store before it: after its lookups, and before its request.
+ */
 final class ModelRun {
     private static final AtomicLong RUNS = new AtomicLong();
+
+    private static final Set<String> STORES = Set.of("put", "join", "append");
 
     private final String directory = "run" + RUNS.incrementAndGet();
     private final AtomicLong nanos = new AtomicLong();
     private final @Nullable Bucket bucket;
     private final List<Path> roots;
+    private final boolean overlaps;
     private final Map<Integer, Closeable> open = new HashMap<>();
     private final Map<Integer, FileCall> opens = new HashMap<>();
     private final Map<FileInfo, Seen> known = new HashMap<>();
 
+    /** The call that happens before the next write of content. */
+    private @Nullable FileCall rival;
+
+    private @Nullable Outcome ofRival;
+
     /** @param best the world with the fewest excuses and refusals. Empty if none fits, so that a result is silently wrong */
     record Result(List<FileCall> ran, Optional<OpenFilesModel> best, String story) {}
 
-    ModelRun(Bucket bucket) {
+    ModelRun(Bucket bucket, boolean overlaps) {
         this.bucket = bucket;
+        this.overlaps = overlaps;
+        Intercepted network = (name, arguments, call) -> {
+            FileCall due = rival;
+            if (due != null && STORES.contains(name)) {
+                rival = null;
+                ofRival = attempt(due);
+            }
+            return call.run();
+        };
         roots = IntStream.range(0, 4)
                 .mapToObj(seed -> new VirtualEnvironment(4 * RUNS.get() + seed, nanos)
-                        .fileSystem(bucket)
+                        .fileSystem(overlaps ? network.wrapInner(bucket) : bucket)
                         .getPath("/", directory))
                 .toList();
     }
 
     ModelRun(Path disk) {
         bucket = null;
+        overlaps = false;
         roots = Collections.nCopies(4, disk.resolve(directory));
     }
 
@@ -94,23 +118,38 @@ final class ModelRun {
         List<OpenFilesModel> worlds = List.of(new OpenFilesModel());
         List<FileCall> ran = new ArrayList<>();
         StringBuilder story = new StringBuilder();
-        for (FileCall step : steps) {
-            if (!applies(step) || (bucket != null && worlds.stream().anyMatch(world -> world.cutsOutOfSight(step)))) {
+        for (int at = 0; at < steps.size(); at++) {
+            FileCall step = steps.get(at);
+            if (!applies(step)) {
                 continue;
             }
             ran.add(step);
+            rival = at + 1 < steps.size() && mayOverlap(step, steps.get(at + 1)) ? steps.get(at + 1) : null;
+            ofRival = null;
             Outcome outcome = attempt(step);
+            rival = null;
+            Outcome within = ofRival;
+            story.append("%n%s -> %s".formatted(step, outcome));
+            Stream<OpenFilesModel> possible = after(worlds.stream(), step, outcome);
+            if (within != null) {
+                FileCall other = steps.get(++at);
+                ran.add(other);
+                worlds.forEach(world -> world.noteLookup(step));
+                story.append(", and within it %s -> %s".formatted(other, within));
+                List<OpenFilesModel> rivalLast = after(possible, other, within).toList();
+                // An appender cuts its draft at once, and stores the rest of it in a second step.
+                FileCall store =
+                        new FileCall(Op.FORCE, step.fs(), step.slot(), 0, 0, 0, "", step.api(), step.options());
+                possible = Streams.concat(
+                        rivalLast.stream(),
+                        step.op() == Op.TRUNCATE && outcome.failure() == null
+                                ? after(rivalLast.stream(), store, outcome)
+                                : Stream.empty(),
+                        after(after(worlds.stream(), other, within), step, outcome));
+            }
             List<Seen> seen = List.of(look(0), look(1), look(2));
-            story.append("%n%s -> %s %s"
-                    .formatted(
-                            step,
-                            outcome.failure() == null
-                                    ? "ok " + outcome.read()
-                                    : outcome.failure().getClass().getSimpleName(),
-                            seen));
-            List<OpenFilesModel> next = worlds.stream()
-                    .flatMap(w -> w.after(step, outcome).stream())
-                    .sorted(Comparator.comparingInt(OpenFilesModel::cost))
+            story.append(' ').append(seen);
+            List<OpenFilesModel> next = possible.sorted(Comparator.comparingInt(OpenFilesModel::cost))
                     .toList();
             Set<Object> distinct = new HashSet<>();
             worlds = next.stream()
@@ -126,6 +165,20 @@ final class ModelRun {
             }
         }
         return new Result(ran, worlds.stream().findFirst(), story.toString());
+    }
+
+    private static Stream<OpenFilesModel> after(Stream<OpenFilesModel> worlds, FileCall step, Outcome outcome) {
+        return worlds.flatMap(world -> world.after(step, outcome).stream());
+    }
+
+    /** The model takes each call for one step. On a disk, a write of a whole file is one only for its permissions. */
+    private boolean mayOverlap(FileCall step, FileCall next) {
+        if (!overlaps || next.usesHandle() || next.op() == Op.OPEN || next.op() == Op.STALL) {
+            return false;
+        } else if (step.usesHandle()) {
+            return opens.get(step.slot()).fs() != next.fs();
+        }
+        return step.op() == Op.WRITE_FILE && next.op() == Op.CHMOD && step.fs() != next.fs();
     }
 
     private static void closeQuietly(Closeable any) {

@@ -49,7 +49,12 @@ final class OpenFilesModel {
         DELETE_ENDS_WRITERS_OF_THE_NAME
     }
 
-    record Outcome(@Nullable Exception failure, String read) {}
+    record Outcome(@Nullable Exception failure, String read) {
+        @Override
+        public String toString() {
+            return failure == null ? "ok " + read : failure.getClass().getSimpleName();
+        }
+    }
 
     record Seen(String bytes, int mode, int time) {
         static final Seen MISSING = new Seen("-", -1, 0);
@@ -291,21 +296,12 @@ final class OpenFilesModel {
                 .toList();
     }
 
-    /**
-     * Whether the call is the one that a bucket is known to get wrong. An idle channel truncates a file that others have written and then
-     * moved, and cuts nothing. It cannot tell that from a harmless truncation after a delete, which must not fail. A truncation that
-     * could cut the next file of the name does not count.
-     */
-    boolean cutsOutOfSight(FileCall step) {
-        Handle h = handles.get(step.slot());
-        return step.op() == Op.TRUNCATE
-                && !h.has(APPEND)
-                && !h.dirty
-                && h.inode != names[h.name]
-                && hasName(h.inode)
-                && get(h.inode).writtenAt > h.wroteAt
-                && step.number() < get(h.inode).bytes.length()
-                && step.number() >= get(names[h.name]).bytes.length();
+    /** A store has looked its name up. If that file is gone by the commit, the manual lets the new one have its permissions. */
+    void noteLookup(FileCall store) {
+        if (store.usesHandle() && handles.containsKey(store.slot())) {
+            Handle h = handles.get(store.slot());
+            h.modes = plus(h.modes, get(names[h.name]).mode).collect(Collectors.toSet());
+        }
     }
 
     void call(FileCall step, Outcome outcome) {

@@ -11,6 +11,7 @@ import java.util.List;
 import java.util.function.Supplier;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -33,15 +34,27 @@ class OpenFilesModelTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"EMBEDDED, 200", "VERSIONED, 40", "REMOTE, 20"})
-    void noResultIsSilentlyWrong(Instances.Setup setup, int sequences) throws IOException {
+    @CsvSource({"EMBEDDED, false, 160", "VERSIONED, true, 80", "REMOTE, false, 20"})
+    void noResultIsSilentlyWrong(Instances.Setup setup, boolean overlaps, int sequences) throws IOException {
         INSTANCES.begin(setup);
-        List<OpenFilesModel> worlds = judge(sequences, () -> new ModelRun(INSTANCES.bucket));
+        List<OpenFilesModel> worlds = judge(sequences, () -> new ModelRun(INSTANCES.bucket, overlaps));
         if (Seeds.areFixed()) {
             // The model allows each refusal, so a file system that refuses everything would fit it.
             assertThat(worlds.stream().filter(world -> world.refusals > 0).count())
                     .isLessThanOrEqualTo(worlds.size() * 2L / 5);
         }
+    }
+
+    /** It takes some minutes. Run it with {@code -Dsequences=10000}. */
+    @Test
+    @EnabledIfSystemProperty(named = "sequences", matches = "\\d+")
+    void norInManySequences() throws IOException {
+        INSTANCES.begin(Instances.Setup.EMBEDDED);
+        int sequences = Integer.parseInt(System.getProperty("sequences"));
+
+        assertThat(judge(sequences, () -> new ModelRun(INSTANCES.bucket, true)))
+                .filteredOn(world -> world.refusals > 0)
+                .hasSizeLessThanOrEqualTo(sequences * 2 / 5);
     }
 
     private static List<OpenFilesModel> judge(int sequences, Supplier<ModelRun> runs) {

@@ -28,7 +28,12 @@ class OutdatedSizeTest {
     @EnumSource(names = {"WRITE", "APPEND"})
     void aTruncationOfUnseenBytesIsRefused(StandardOpenOption option) throws IOException {
         FileChannel channel = FileChannel.open(FILES.path("log"), CREATE, option);
-        FILES.put("log");
+        // An appender may cut the lines of others, but only in its own log.
+        if (option == APPEND) {
+            FILES.put("log");
+        } else {
+            Files.writeString(FILES.path("log"), "log", APPEND);
+        }
         channel.truncate(3).force(true);
 
         assertThatThrownBy(() -> channel.truncate(2).force(true)).isInstanceOf(FileSystemException.class);

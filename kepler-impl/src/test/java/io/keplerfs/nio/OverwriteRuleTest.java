@@ -12,6 +12,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.common.collect.FluentIterable;
+import io.keplerfs.UnavailableException;
 import io.keplerfs.work.PartBuffer;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
@@ -82,25 +83,30 @@ class OverwriteRuleTest {
 
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
-    void aBusyAppenderDoesNotStarveAReplace(boolean isCopy) throws IOException {
+    void aStalledWriterThatEachAppendOvertakesThrowsAtItsTimeout(boolean isCopy) throws IOException {
         AtomicInteger puts = new AtomicInteger();
         mine = INSTANCES
                 .next((name, arguments, call) -> {
                     if (name.equals("put") && arguments[0].equals("f")) {
-                        assertThat(puts.incrementAndGet()).isLessThanOrEqualTo(4);
-                        Files.writeString(theirs, "line", CREATE, APPEND);
+                        puts.incrementAndGet();
+                        Files.writeString(theirs, "-", CREATE, APPEND);
+                        Instances.timeOf(mine).pause(Duration.ofSeconds(3));
                     }
                     return call.run();
                 })
                 .resolve("f");
         byte[] own = "own".getBytes(UTF_8);
-        if (isCopy) {
-            Files.copy(new ByteArrayInputStream(own), mine, REPLACE_EXISTING);
-        } else {
-            stalledWith(own).close();
-        }
-        assertThat(puts).hasPositiveValue();
-        assertThat(theirs).hasContent("own");
+
+        assertThatThrownBy(() -> {
+                    if (isCopy) {
+                        Files.copy(new ByteArrayInputStream(own), mine, REPLACE_EXISTING);
+                    } else {
+                        stalledWith(own).close();
+                    }
+                })
+                .isInstanceOf(UnavailableException.class);
+        assertThat(puts).hasValueBetween(10, 12);
+        assertThat(Files.readString(theirs)).endsWith("-".repeat(puts.get()));
     }
 
     @Test

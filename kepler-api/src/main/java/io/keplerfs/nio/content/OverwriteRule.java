@@ -21,7 +21,7 @@ import java.util.Optional;
  * <p>Four rules complete the table:
  *
  * <ol>
- *   <li>An appender truncates only the log that it has opened or begun ({@link OwnLog}).
+ *   <li>An appender truncates only the log that it has opened or begun ({@code AppendingFile}).
  *   <li>A store keeps the attributes of the file that it finds, or else those that the channel knew last ({@code NextVersion}).
  *   <li>A file system stores its own appended bytes before it reads or copies their file ({@code BucketFileSystem.storeAppendsTo}).
  *   <li>Its move takes its writers along, and its delete discards their drafts, except those of copies. A name is missing unless it has
@@ -34,9 +34,6 @@ import java.util.Optional;
 public record OverwriteRule(Row row, boolean isStalled, boolean hasCut) {
     /** A sender rarely tries again sooner. A quicker writer saves the condition, which costs a round trip. */
     public static final Duration STALLED_AFTER = Duration.ofSeconds(2);
-
-    /** A retry overtakes a writer once. A busy file can do so for ever, and each attempt sends the draft again. */
-    private static final int MOST_LOST_RACES = 3;
 
     public enum Row {
         REPLACE,
@@ -54,14 +51,9 @@ public record OverwriteRule(Row row, boolean isStalled, boolean hasCut) {
         REFUSE
     }
 
-    /** Whether the verdict is to store, whichever file has the name. Such a store needs no condition. */
+    /** Whether the verdict is to store, whichever file has the name. Any other store may replace only the version that was judged. */
     public boolean alwaysWins(Draft draft) {
-        return !needsCondition(draft, 0);
-    }
-
-    /** Whether a store may replace only the version that was judged. */
-    public boolean needsCondition(Draft draft, int lostRaces) {
-        return row != Row.REPLACE || draft.hasHoles() || (isStalled && lostRaces < MOST_LOST_RACES);
+        return row == Row.REPLACE && !draft.hasHoles() && !isStalled;
     }
 
     /** Judges a draft whose name now has another version, or no file. */

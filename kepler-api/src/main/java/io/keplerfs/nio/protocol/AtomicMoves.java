@@ -5,7 +5,6 @@ import static io.keplerfs.inner.BlockingSteps.resultOf;
 import io.keplerfs.Bucket;
 import io.keplerfs.FileInfo;
 import io.keplerfs.IndeterminateException;
-import io.keplerfs.PreconditionFailedException;
 import io.keplerfs.PutOptions;
 import io.keplerfs.UnavailableException;
 import io.keplerfs.inner.BlockingSteps;
@@ -17,7 +16,6 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Function;
 import java.util.function.Predicate;
 
@@ -44,31 +42,8 @@ public record AtomicMoves(Bucket bucket, Repeats repeats) {
                 VersionId.notBefore(
                         repeats.environment().now().toEpochMilli(),
                         repeats.environment().random()));
-        FileInfo claimed = source.withNotes(claim.addTo(FileNotes.withTimeOf(source)));
-        AtomicInteger sent = new AtomicInteger();
-        try {
-            repeats.untilKnown(() -> {
-                sent.incrementAndGet();
-                return bucket.versions().replaceNotes(source, claimed.notes(), false);
-            });
-        } catch (PreconditionFailedException refused) {
-            // After a lost answer, the first attempt may be the reason.
-            if (sent.get() == 1 && !wasMade(claim)) {
-                return Optional.empty();
-            }
-        }
-        // In a bucket with versions, the claim succeeds even on a version that was replaced meanwhile.
-        boolean hasMoved = resultOf(protocol().finish(claim, claimed, MoveProtocol.Progress.CLAIM_SENT));
+        boolean hasMoved = resultOf(protocol().claimAndFinish(claim, source, FileNotes.withTimeOf(source)));
         return hasMoved ? Optional.of(claim.id()) : Optional.empty();
-    }
-
-    /** Whether a refused claim is there all the same, or was completed by somebody else, because a proxy has sent it twice. */
-    private boolean wasMade(MoveClaim claim) throws IOException {
-        Optional<FileInfo> source = bucket.find(claim.sourceKey());
-        if (source.filter(file -> file.version().equals(claim.source())).isPresent()) {
-            return source.flatMap(MoveClaim::on).equals(Optional.of(claim));
-        }
-        return bucket.find(claim.targetKey()).map(FileInfo::version).equals(Optional.of(claim.id()));
     }
 
     /**

@@ -8,11 +8,9 @@ import io.keplerfs.text.AttributeNotes;
 import io.keplerfs.text.S3Notes;
 import java.time.DateTimeException;
 import java.time.Instant;
-import java.time.temporal.ChronoUnit;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
 import java.util.function.Predicate;
 
 /**
@@ -23,23 +21,19 @@ import java.util.function.Predicate;
  */
 public final class FileNotes {
     /** As in {@code rw-r--r--}. */
-    public static final String PERMISSIONS = "nio-permissions";
+    public static final String PERMISSIONS = AttributeNotes.PERMISSIONS;
 
-    public static final String OWNER = "nio-owner";
-    public static final String GROUP = "nio-group";
+    public static final String OWNER = AttributeNotes.OWNER;
+    public static final String GROUP = AttributeNotes.GROUP;
 
     /** In ISO 8601, as the other times. */
     public static final String MODIFIED_AT = AttributeNotes.MODIFIED_AT;
 
-    public static final String ACCESSED_AT = "nio-accessed-at";
-    public static final String CREATED_AT = "nio-created-at";
+    public static final String ACCESSED_AT = AttributeNotes.ACCESSED_AT;
+    public static final String CREATED_AT = AttributeNotes.CREATED_AT;
 
     /** The size of a file that a copy has left whose source had failed. The note means nothing once the file has another size. */
     public static final String FRAGMENT = "nio-fragment";
-
-    private static final Set<String> OF_FILE = Set.of(PERMISSIONS, OWNER, GROUP, CREATED_AT, ACCESSED_AT);
-
-    private static final int NANOS_PER_MILLI = 1_000_000;
 
     private FileNotes() {}
 
@@ -74,22 +68,6 @@ public final class FileNotes {
         return kept.equals(original) ? original : kept.with(MODIFIED_AT, now.toString());
     }
 
-    /** Sets a creation time whose digits below the millisecond tell this file from others of the same moment. */
-    public static Notes withDistinctCreation(Notes notes, Instant time, long random) {
-        Instant distinct =
-                time.truncatedTo(ChronoUnit.MILLIS).plusNanos(1L + Math.floorMod(random, NANOS_PER_MILLI - 1));
-        return notes.with(CREATED_AT, distinct.toString());
-    }
-
-    /** The notes of a copy that keeps all attributes. It draws those digits anew, so that no appender takes it for the original. */
-    public static Notes ofFullCopy(FileInfo original, long random) {
-        Notes notes = withTimeOf(original);
-        return time(notes, CREATED_AT)
-                .filter(time -> !time.equals(time.truncatedTo(ChronoUnit.MILLIS)))
-                .map(time -> withDistinctCreation(notes, time, random))
-                .orElse(notes);
-    }
-
     /** Only the attributes. */
     public static Notes attributesIn(Notes notes) {
         return ofNewContent(only(notes, FileNotes::isAttribute));
@@ -97,7 +75,7 @@ public final class FileNotes {
 
     /** What a file keeps when all its content is replaced. */
     public static Notes afterReplacement(Notes old) {
-        return ofNewContent(only(old, OF_FILE::contains));
+        return ofNewContent(only(old, AttributeNotes.OF_FILE::contains));
     }
 
     /**
@@ -148,7 +126,7 @@ public final class FileNotes {
     }
 
     private static boolean isAttribute(String name) {
-        return OF_FILE.contains(name) || name.equals(MODIFIED_AT);
+        return AttributeNotes.OF_FILE.contains(name) || name.equals(MODIFIED_AT);
     }
 
     private static Notes ofNewContent(Notes notes) {

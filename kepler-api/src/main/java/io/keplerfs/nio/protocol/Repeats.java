@@ -63,10 +63,21 @@ public record Repeats(Environment environment) {
      * @param file its name, for messages
      */
     public <T> T untilWon(Object file, Race<T> race) throws IOException {
+        return untilWon(file, Duration.ofNanos(Long.MAX_VALUE), race);
+    }
+
+    /** As {@link #untilWon(Object, Race)}, for attempts that may each send much. The timeout begins with the first lost race. */
+    public <T> T untilWon(Object file, Duration timeout, Race<T> race) throws IOException {
+        long lostNanos = 0;
         for (int attempt = 1; attempt <= MOST_RACES; attempt++) {
             Optional<T> result = race.run();
             if (result.isPresent()) {
                 return result.get();
+            } else if (attempt == 1) {
+                lostNanos = environment.nanoTime();
+            } else if (environment.nanoTime() - lostNanos >= timeout.toNanos()) {
+                throw new UnavailableException(file + " is unchanged, because other writers were first for "
+                        + timeout.toSeconds() + " s. Try again");
             }
             long longest = AFTER_RACE.after(attempt).toNanos();
             if (!pause(Duration.ofNanos(Math.floorMod(environment.random(), longest)))) {

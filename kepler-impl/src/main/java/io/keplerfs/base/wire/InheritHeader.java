@@ -5,5 +5,8 @@ public final class InheritHeader {
 
     public static final String NAME = "X-Kepler-Inherit";
 
+    /** Carries {@link io.keplerfs.PutOptions#keepsAttributes}. A gateway of the last release ignores it. */
+    public static final String ATTRIBUTES = "X-Kepler-Keep-Attributes";
+
     private InheritHeader() {}
 }

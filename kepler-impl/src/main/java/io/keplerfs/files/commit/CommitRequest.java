@@ -24,6 +24,10 @@ public record CommitRequest(
         return new CommitRequest(key, version, manifest, condition, origin, mayBeRepeated, other);
     }
 
+    CommitRequest with(FileChange.Origin other) {
+        return new CommitRequest(key, version, manifest, condition, other, mayBeRepeated, terms);
+    }
+
     public FileChange.Write change() {
         return new FileChange.Write(version, manifest, condition, origin);
     }

@@ -17,13 +17,15 @@ import java.util.Set;
 
 /** One change of a file, as {@link FileRules} sees it. */
 public sealed interface FileChange {
-    /** Where the content of a {@link Write} comes from. */
+    /** Where the content of a {@link Write} comes from. Nodes send the position of a constant, so add new ones at the end. */
     enum Origin {
         CALLER,
         /** A copy, a join or the completion of a multipart upload. The file itself may be among its sources. */
         STORED_FILES,
         /** A file system has changed a part of the version that the condition names. */
         PATCH,
+        /** A file system has replaced all content, and the file keeps the attributes that it has at the commit. */
+        REWRITE,
         /** A restore writes a version that its cluster had written while the bucket kept versions. */
         RESTORED_VERSION,
         /** A restore writes a version that the next one without versioning replaces. */
@@ -38,6 +40,8 @@ public sealed interface FileChange {
                 return put.options().restoredAsVersioned() ? RESTORED_VERSION : RESTORED_FILE;
             } else if (isPatch(put)) {
                 return PATCH;
+            } else if (put.options().keepsAttributes()) {
+                return REWRITE;
             }
             return put.call().demand.kind() == Demand.Kind.JOIN ? STORED_FILES : CALLER;
         }
@@ -63,10 +67,8 @@ public sealed interface FileChange {
     /**
      * Asks whether an append may build on the current version. The append then commits a {@link Write}, on the condition that this version
      * and its notes are unchanged.
-     *
-     * @param passed a move that the append has already tried to end
      */
-    record Extension(WriteCondition condition, Optional<MoveNote> passed) implements FileChange {}
+    record Extension(WriteCondition condition) implements FileChange {}
 
     /**
      * Changes the notes or the hold of a version, which keeps its id.

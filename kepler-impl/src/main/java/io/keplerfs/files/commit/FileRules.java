@@ -9,7 +9,9 @@ import io.keplerfs.InvalidRequestException;
 import io.keplerfs.KeplerException;
 import io.keplerfs.NotFoundException;
 import io.keplerfs.Notes;
+import io.keplerfs.UnavailableException;
 import io.keplerfs.base.rules.BucketRules;
+import io.keplerfs.base.wire.FormatLevel;
 import io.keplerfs.cluster.register.value.ChangeFunction;
 import io.keplerfs.cluster.register.value.RegisterValue;
 import io.keplerfs.files.context.ManifestCommitter;
@@ -24,6 +26,7 @@ import io.keplerfs.files.format.WriteTime;
 import io.keplerfs.restore.StateDate;
 import io.keplerfs.spi.RegisterKey;
 import io.keplerfs.text.AttributeNotes;
+import io.keplerfs.text.Escapes;
 import io.keplerfs.text.MalformedXmlException;
 import io.keplerfs.text.MoveNote;
 import io.keplerfs.text.ReservedKeys;
@@ -53,7 +56,13 @@ public final class FileRules {
      * @param history that of the value. The version that a change names must be in no page
      * @param now the date that most members have reached, and the time of the cluster
      */
-    public record State(RegisterKey key, RegisterValue value, History history, BucketSettings bucket, WriteTime now) {
+    public record State(
+            RegisterKey key,
+            RegisterValue value,
+            History history,
+            BucketSettings bucket,
+            WriteTime now,
+            FormatLevel level) {
         Optional<StoredVersion> file() {
             return history.newest().filter(newest -> !newest.isMarker());
         }
@@ -185,6 +194,10 @@ public final class FileRules {
         }
         Optional<StoredVersion> file = state.file();
         write.condition().check(state.key, state.value, file);
+        if (file.isPresent() && awaitsMove(state, write, file.get())) {
+            return new Refusal(
+                    UnavailableException.inMove(unfinishedMove(file.get().info(state.key))));
+        }
         Versioning versioning = versioning(state.bucket, history);
         boolean versioned = write.origin().isRestore()
                 ? write.origin() == FileChange.Origin.RESTORED_VERSION
@@ -204,17 +217,49 @@ public final class FileRules {
                 .withToken(WriteCondition.highest(
                         Manifest.tokenOf(state.value), write.condition().token()));
         if (write.origin() == FileChange.Origin.PATCH) {
-            manifest =
-                    manifest.withNotes(afterPatch(file.orElseThrow().manifest().notes(), manifest.notes()));
+            StoredVersion patched = file.orElseThrow();
+            manifest = manifest.withNotes(afterPatch(patched.manifest().notes(), manifest.notes()))
+                    .withFile(state.level.has(FormatLevel.SEVEN) ? patched.fileId() : VersionId.NONE);
+        } else if (write.origin() == FileChange.Origin.REWRITE && file.isPresent()) {
+            manifest = manifest.withNotes(withAttributesOf(file.get().manifest().notes(), manifest.notes()));
         }
         return new Next(history.with(new StoredVersion(write.id(), versioned, manifest)));
     }
 
-    /** The notes may have changed since the file system has read them. It sets only attributes and the notes of the new content. */
+    /**
+     * Whether a put would replace a version that a move has claimed. The move would still bring the old content to its target. Among moves
+     * that wait for each other in a ring, one copy must go first. Below format level 7, most puts do not see the claim anyway.
+     */
+    private static boolean awaitsMove(State state, FileChange.Write write, StoredVersion replaced) {
+        return state.level.has(FormatLevel.SEVEN)
+                && !write.isDelete()
+                && !write.origin().isRestore()
+                && MoveNote.claims(
+                        replaced.id().toString(), replaced.manifest().notes().pairs())
+                && MoveNote.in(write.manifest().notes().pairs())
+                        .filter(move -> move.id().equals(write.id().toString()))
+                        .isEmpty();
+    }
+
+    /** The reason why a change of the source or of the copy of a move has failed. */
+    public static String unfinishedMove(FileInfo file) {
+        return file.bucket() + "/" + Escapes.visible(file.key())
+                + " is part of a move that cannot be completed now. Nothing was changed."
+                + " Check the quota of the bucket, and try again";
+    }
+
+    /** The notes may have changed since the file system has read them. It sets only the notes of the new content. */
     private static Notes afterPatch(Notes present, Notes sent) throws InvalidRequestException {
         Predicate<String> isKept = name -> AttributeNotes.outlivesChange(name) && !name.equals(S3Notes.ENCRYPTION);
         Map<String, String> pairs = new HashMap<>(Maps.filterKeys(present.pairs(), isKept::test));
         pairs.putAll(Maps.filterKeys(sent.pairs(), name -> !isKept.test(name) || AttributeNotes.isOfFileSystem(name)));
+        return withAttributesOf(present, new Notes(sent.tag(), pairs, sent.hold()));
+    }
+
+    /** A file system sets attributes by changes of notes. Those in a store are only what it has read, and count if the file lacks them. */
+    private static Notes withAttributesOf(Notes present, Notes sent) throws InvalidRequestException {
+        Map<String, String> pairs = new HashMap<>(sent.pairs());
+        pairs.putAll(Maps.filterKeys(present.pairs(), AttributeNotes.OF_FILE::contains));
         Notes notes = new Notes(sent.tag(), pairs, sent.hold());
         NameRules.checkChange(present, notes);
         return notes;
@@ -226,7 +271,7 @@ public final class FileRules {
         return state.file()
                 .map(version -> version.info(state.key))
                 .<Verdict>flatMap(file -> MoveNote.in(file.notes().pairs())
-                        .filter(move -> move.isOpen() && !append.passed().equals(Optional.of(move)))
+                        .filter(MoveNote::isOpen)
                         .map(move -> new MoveFirst(file, move, isSource(file, move)))
                         .filter(first -> first.isSource || first.move.id().equals(file.etag())))
                 .orElse(Plain.ADMITTED);

@@ -7,6 +7,7 @@ import io.keplerfs.KeplerException;
 import io.keplerfs.NotFoundException;
 import io.keplerfs.PreconditionFailedException;
 import io.keplerfs.base.async.Patience;
+import io.keplerfs.base.wire.FormatLevel;
 import io.keplerfs.base.wire.MalformedMessageException;
 import io.keplerfs.base.wire.WireReader;
 import io.keplerfs.base.wire.WireWriter;
@@ -25,7 +26,7 @@ import io.keplerfs.files.format.History;
 import io.keplerfs.files.format.HistoryFormat;
 import io.keplerfs.files.format.Manifest;
 import io.keplerfs.files.format.StoredVersion;
-import io.keplerfs.inner.Trait;
+import io.keplerfs.files.format.TraitFormat;
 import io.keplerfs.values.VersionId;
 import java.time.Duration;
 import java.util.List;
@@ -36,7 +37,8 @@ import java.util.function.LongFunction;
  *
  * <pre>
  * FORWARD    long ticket | long time of a ballot | register | uuid version | bytes manifest | condition | terms | bool withdrawn
- * condition  optional text etag | bool if absent | bool fenced, [ long token ] | bool if present | optional text tag | optional text not tag
+ *            | u8 origin, from format level 7 on
+ * condition  optional text etag | bool if absent | bool fenced, [ long token ] | bool if present | two of {@link TraitFormat}
  * terms      bool retry | bool all owners | long ballots from | long ballots below | long timeout in nanoseconds
  * answer     bool busy | u8 outcome
  *   1 done      bytes value | ballot | bool superseded | list of node acked | list of node unacked | bool versioned | optional bool existed
@@ -58,7 +60,7 @@ final class ForwardMessages {
      * @param ballotTime above every earlier ballot of the sender
      */
     record Request(long ticket, long ballotTime, CommitRequest write) {
-        WireWriter encode() {
+        WireWriter encode(FormatLevel level) {
             WriteCondition condition = write.condition();
             Terms terms = write.terms();
             WireWriter out = MessageKind.FORWARD.request().int64(ticket).int64(ballotTime);
@@ -68,11 +70,12 @@ final class ForwardMessages {
             out.optional(condition.ifMatch(), WireWriter::text).bool(condition.onlyIfAbsent());
             Manifest.writeToken(out, condition.token());
             out.bool(condition.onlyIfPresent());
-            out.optional(condition.required().map(Trait::tag), WireWriter::text)
-                    .optional(condition.excluded().map(Trait::tag), WireWriter::text);
+            TraitFormat.write(out, condition.required(), level);
+            TraitFormat.write(out, condition.excluded(), level);
             out.bool(terms.isRetry()).bool(terms.requireAll());
             out.int64(terms.ballots().fromTime()).int64(terms.ballots().belowTime());
-            return out.int64(terms.timeout().toNanos()).bool(terms.route().withdrawn());
+            out.int64(terms.timeout().toNanos()).bool(terms.route().withdrawn());
+            return level.has(FormatLevel.SEVEN) ? out.constant(write.origin()) : out;
         }
 
         /** @param patience asks the sender about the caller behind a ticket */
@@ -88,13 +91,14 @@ final class ForwardMessages {
                             in.bool(),
                             Manifest.readToken(in),
                             in.bool(),
-                            in.optional(WireReader::text).map(Trait::of),
-                            in.optional(WireReader::text).map(Trait::of)),
+                            TraitFormat.read(in),
+                            TraitFormat.read(in)),
                     FileChange.Origin.CALLER,
                     true,
                     readTerms(in, patience.apply(ticket)));
+            CommitRequest whole = in.remaining() == 0 ? write : write.with(in.constant(FileChange.Origin.class));
             in.end();
-            return new Request(ticket, ballotTime, write);
+            return new Request(ticket, ballotTime, whole);
         }
 
         private static Terms readTerms(WireReader in, Patience patience) {

@@ -44,7 +44,7 @@ public record HistoryPaging(History history) {
     private static final int FEW_VERSIONS = 6;
 
     /** What the register holds of a page. */
-    private static final int LISTED_PAGE_BYTES = 117;
+    private static final int LISTED_PAGE_BYTES = 133;
 
     /** Whether the versions that are in no page make a put too expensive. */
     boolean isCrowded() {

@@ -101,7 +101,8 @@ public final class WriteForwarder implements Rivals {
     private CompletableFuture<CommitOutcome> send(CommitRequest write, NodeId owner) {
         Terms terms = write.terms();
         ForwardedPatience.Ticket ticket = patience.issue(terms.patience());
-        WireWriter request = new Request(ticket.number, clock.latestTime(), write).encode();
+        WireWriter request = new Request(ticket.number, clock.latestTime(), write)
+                .encode(node.views().level());
         Duration timeout = terms.timeout().plus(terms.timeout().dividedBy(8));
         CompletableFuture<CommitOutcome> outcome = new CompletableFuture<>();
         boolean wasContended = contended.containsKey(write.key());

@@ -61,8 +61,8 @@ public record WriteCondition(
                 options.onlyIfAbsent(),
                 options.fencingToken(),
                 options.onlyIfPresent(),
-                options.ifTag().map(Trait::of),
-                options.ifNotTag().map(Trait::of));
+                options.required(),
+                options.excluded());
     }
 
     public static WriteCondition of(DeleteOptions options) {
@@ -71,7 +71,7 @@ public record WriteCondition(
                 false,
                 options.fencingToken(),
                 options.onlyIfPresent(),
-                options.ifTag().map(Trait::of),
+                options.required(),
                 Optional.empty());
     }
 

@@ -182,9 +182,7 @@ final class LifecycleWalk {
         DeleteOptions ifNoNewer =
                 DeleteOptions.defaults().withIfMatch(expired.newest().etag());
         return deletion.withOptions(
-                version.marker()
-                        ? ifNoNewer
-                        : ifNoNewer.withIfTag(Trait.SameNotes.of(file.notes()).tag()));
+                version.marker() ? ifNoNewer : ifNoNewer.withRequired(Trait.SameNotes.of(file.notes())));
     }
 
     /** Empty if a client has removed newer versions to bring an older one back. */

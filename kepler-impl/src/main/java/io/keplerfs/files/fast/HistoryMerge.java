@@ -309,7 +309,7 @@ final class HistoryMerge {
         @Override
         public History apply(RegisterValue current, History history) throws KeplerException {
             if (history.pages()
-                    .anyMatch(page -> !searched.items().contains(page)
+                    .anyMatch(page -> searched.findPage(page.id()).isEmpty()
                             && lacking.keySet().stream().anyMatch(page::mayHave))) {
                 throw new UnavailableException("another node may have merged these versions meanwhile");
             }

@@ -22,6 +22,11 @@ public record History(List<Item> items) {
     public sealed interface Item permits StoredVersion, HistoryPage {
         VersionId id();
 
+        /** The highest of its {@link Ordinals}. */
+        long ordinal();
+
+        long lowestOrdinal();
+
         /** Names the upload that keeps the chunks of this item alive. */
         Manifest manifest();
     }

@@ -23,11 +23,12 @@ import java.util.stream.IntStream;
  * <pre>
  * payload   {@link Summary} of (u8 format = 3 | head | bool has older | long intact since) | content | list of item
  *           format 4 has after intact since: long newest since, 0 for the write that made this value
- * head      uuid version, zeros for the write that made this value | bool versioned | bool marker | summary | notes
+ * head      {@link VersionHead}, whose id is zeros for the write that made this value | bool marker | summary | notes
  * notes     text tag | pairs | u8 hold: 0 none, 1 governance, 2 compliance | long until, ms since 1970 | bool legal
  * item      u8 0 | head | content
  *           u8 1 | uuid upload | chunk | uint its size | range of versions | range of uploads | bool has unversioned
  *           u8 2 | {@link PrefixVersion} of the item before it
+ *           u8 3 | the fields of 1 | long highest ordinal | long lowest ordinal (format level 7)
  * range     uuid lowest | uuid highest
  * page      u8 format = 1 | list of (head | content)
  *           u8 format = 2 | head | content | list of item, none of them a page (only if one is a prefix version)
@@ -49,6 +50,7 @@ public final class HistoryFormat {
     private static final int VERSION_ITEM = 0;
     private static final int PAGE_ITEM = 1;
     private static final int PREFIX_ITEM = 2;
+    private static final int NUMBERED_PAGE_ITEM = 3;
 
     private HistoryFormat() {}
 
@@ -87,6 +89,7 @@ public final class HistoryFormat {
                 && id.equals(VersionId.NONE)
                 && !newest.versioned()
                 && !newest.isMarker()
+                && manifest.file().equals(VersionId.NONE)
                 && manifest.notes().equals(Notes.NONE);
         int format = newestSince.isPresent() ? EDIT_FORMAT : FORMAT;
         WireWriter summary = new WireWriter().u8(plain ? Manifest.FORMAT : format);
@@ -94,7 +97,7 @@ public final class HistoryFormat {
             return manifest.writeContent(Summary.begin(manifest.writeSummary(summary)))
                     .toBytes();
         }
-        writeHead(summary, new StoredVersion(id, newest.versioned(), manifest))
+        writeHead(summary, new StoredVersion(id, newest.versioned(), manifest, newest.ordinal()))
                 .bool(!older.isEmpty())
                 .int64(intactSince);
         newestSince.ifPresent(summary::int64);
@@ -106,7 +109,7 @@ public final class HistoryFormat {
     public static RegisterValue withManifest(RegisterValue value, Manifest manifest) {
         History history = read(value);
         StoredVersion newest = history.newest().orElseThrow();
-        StoredVersion changed = new StoredVersion(newest.id(), newest.versioned(), manifest);
+        StoredVersion changed = newest.withManifest(manifest);
         return value.withPayload(toBytes(history.replace(newest, List.of(changed)), value.id(), intactSince(value)));
     }
 
@@ -249,7 +252,8 @@ public final class HistoryFormat {
 
     private static void writeItem(WireWriter out, History.Item item, History.Item newer) {
         if (item instanceof HistoryPage page) {
-            out.u8(PAGE_ITEM)
+            boolean isNumbered = page.ordinal() != Ordinals.NONE;
+            out.u8(isNumbered ? NUMBERED_PAGE_ITEM : PAGE_ITEM)
                     .version(page.upload())
                     .chunk(page.chunk().id())
                     .uint(page.chunk().sizeBytes());
@@ -257,6 +261,9 @@ public final class HistoryFormat {
             out.version(page.uploads().lowest())
                     .version(page.uploads().highest())
                     .bool(page.hasUnversioned());
+            if (isNumbered) {
+                out.int64(page.ordinal()).int64(page.lowestOrdinal());
+            }
         } else if (item instanceof StoredVersion version && PrefixVersion.fits(version, newer)) {
             PrefixVersion.write(out.u8(PREFIX_ITEM), version, newer.manifest());
         } else {
@@ -268,12 +275,16 @@ public final class HistoryFormat {
         int kind = in.u8();
         return switch (kind) {
             case VERSION_ITEM -> readVersion(in);
-            case PAGE_ITEM ->
-                new HistoryPage(
-                        in.version(), new ChunkRef(in.chunk(), in.uint()), readRange(in), readRange(in), in.bool());
+            case PAGE_ITEM -> readPageItem(in);
+            case NUMBERED_PAGE_ITEM -> readPageItem(in).withOrdinals(in.int64(), in.int64());
             case PREFIX_ITEM -> PrefixVersion.read(in, newer.manifest());
             default -> throw new MalformedMessageException("item of a history of kind " + kind);
         };
+    }
+
+    private static HistoryPage readPageItem(WireReader in) {
+        return new HistoryPage(
+                in.version(), new ChunkRef(in.chunk(), in.uint()), readRange(in), readRange(in), in.bool());
     }
 
     private static HistoryPage.IdRange readRange(WireReader in) {
@@ -289,26 +300,20 @@ public final class HistoryFormat {
     }
 
     private static WireWriter writeHead(WireWriter out, StoredVersion version) {
-        out.version(version.id()).bool(version.versioned()).bool(version.isMarker());
+        VersionHead.write(out, version).bool(version.isMarker());
         return writeNotes(
                 version.manifest().writeSummary(out), version.manifest().notes());
     }
 
     private static StoredVersion readHead(WireReader in, VersionId write) {
-        VersionId id = in.version();
-        boolean versioned = in.bool();
+        VersionHead head = VersionHead.read(in, write);
         boolean marker = in.bool();
         Manifest manifest = Manifest.readSummary(in, WriteTime::read).withNotes(readNotes(in));
-        return new StoredVersion(
-                id.equals(VersionId.NONE) ? write : id,
-                versioned,
-                marker ? manifest.withContent(new Manifest.Marker()) : manifest);
+        return head.with(marker ? manifest.withContent(new Manifest.Marker()) : manifest);
     }
 
     private static StoredVersion withContent(StoredVersion head, WireReader in) {
-        return head.isMarker()
-                ? head
-                : new StoredVersion(head.id(), head.versioned(), head.manifest().withContent(Manifest.readContent(in)));
+        return head.isMarker() ? head : head.withManifest(head.manifest().withContent(Manifest.readContent(in)));
     }
 
     public static WireWriter writeNotes(WireWriter out, Notes notes) {

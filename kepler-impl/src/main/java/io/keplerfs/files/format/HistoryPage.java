@@ -13,9 +13,20 @@ import java.util.stream.Stream;
  * @param ids covers the ids of its versions. Most ids begin with their time, so a search reads one page
  * @param uploads covers the uploads of its versions in chunks, whose ids begin with their time too
  * @param hasUnversioned whether it has the version that {@link VersionId#NONE} names
+ * @param ordinal with {@code lowestOrdinal}, it covers the {@link Ordinals} of its versions
  */
-public record HistoryPage(VersionId upload, ChunkRef chunk, IdRange ids, IdRange uploads, boolean hasUnversioned)
+public record HistoryPage(
+        VersionId upload,
+        ChunkRef chunk,
+        IdRange ids,
+        IdRange uploads,
+        boolean hasUnversioned,
+        long ordinal,
+        long lowestOrdinal)
         implements History.Item {
+    public HistoryPage(VersionId upload, ChunkRef chunk, IdRange ids, IdRange uploads, boolean hasUnversioned) {
+        this(upload, chunk, ids, uploads, hasUnversioned, Ordinals.NONE, Ordinals.NONE);
+    }
 
     /** The ids from the lowest to the highest, both included. */
     public record IdRange(VersionId lowest, VersionId highest) {
@@ -41,7 +52,13 @@ public record HistoryPage(VersionId upload, ChunkRef chunk, IdRange ids, IdRange
                         .map(StoredVersion::manifest)
                         .filter(Manifest::hasChunks)
                         .map(Manifest::upload)),
-                !versions.stream().allMatch(StoredVersion::versioned));
+                !versions.stream().allMatch(StoredVersion::versioned),
+                versions.stream().mapToLong(StoredVersion::ordinal).max().orElse(Ordinals.NONE),
+                versions.stream().mapToLong(StoredVersion::ordinal).min().orElse(Ordinals.NONE));
+    }
+
+    HistoryPage withOrdinals(long highest, long lowest) {
+        return new HistoryPage(upload, chunk, ids, uploads, hasUnversioned, highest, lowest);
     }
 
     /** False if the page certainly lacks the version of this {@linkplain StoredVersion#isNamed name}. */

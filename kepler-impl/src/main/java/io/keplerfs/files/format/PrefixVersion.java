@@ -10,7 +10,7 @@ import io.keplerfs.values.VersionId;
  * that, each version would repeat the list of chunks and the tail.
  *
  * <pre>
- * uuid version | bool versioned | 32 bytes SHA-256 of its tail | uint bytes of its tail | uint parts of its tail
+ * {@link VersionHead} | 32 bytes SHA-256 of its tail | uint bytes of its tail | uint parts of its tail
  * bool same description, then {@link WriteTime}, or else the summary | bool same notes, or else the notes
  * </pre>
  */
@@ -30,7 +30,7 @@ final class PrefixVersion {
     static WireWriter write(WireWriter out, StoredVersion version, Manifest newer) {
         Manifest own = version.manifest();
         InlineTail tail = own.tail();
-        out.version(version.id()).bool(version.versioned());
+        VersionHead.write(out, version);
         out.chunk(tail.hash()).uint(tail.sizeBytes()).uint(tail.parts().size());
         if (own.upload().equals(newer.upload())
                 && own.fencingToken().equals(newer.fencingToken())
@@ -49,8 +49,7 @@ final class PrefixVersion {
         if (newer.tail().isEmpty()) {
             throw new MalformedMessageException("a prefix version follows an item that has no tail");
         }
-        VersionId id = in.version();
-        boolean versioned = in.bool();
+        VersionHead head = VersionHead.read(in, VersionId.NONE);
         Manifest cut = newer.withTail(newer.tail().prefix(in.chunk(), in.uint(), in.uint()));
         Manifest own = in.bool()
                 ? new Manifest(
@@ -63,6 +62,6 @@ final class PrefixVersion {
                         cut.notes(),
                         cut.content())
                 : Manifest.readSummary(in, WriteTime::read).withContent(cut.content());
-        return new StoredVersion(id, versioned, own.withNotes(in.bool() ? newer.notes() : HistoryFormat.readNotes(in)));
+        return head.with(own.withNotes(in.bool() ? newer.notes() : HistoryFormat.readNotes(in)));
     }
 }

@@ -13,8 +13,13 @@ import java.util.Optional;
  *
  * @param id the write that made it. Later changes of its register leave it alone
  * @param versioned whether it was written while its bucket kept versions. If not, the next such write replaces it
+ * @param ordinal see {@link Ordinals}
  */
-public record StoredVersion(VersionId id, boolean versioned, Manifest manifest) implements History.Item {
+public record StoredVersion(VersionId id, boolean versioned, Manifest manifest, long ordinal) implements History.Item {
+    public StoredVersion(VersionId id, boolean versioned, Manifest manifest) {
+        this(id, versioned, manifest, Ordinals.NONE);
+    }
+
     /** The newest version or marker in a register. Empty for a tombstone. */
     public static Optional<StoredVersion> newest(RegisterValue value) {
         return value.absent() ? Optional.empty() : Optional.of(HistoryFormat.newest(value));
@@ -51,16 +56,32 @@ public record StoredVersion(VersionId id, boolean versioned, Manifest manifest) 
     /** The same version for a caller that keeps it. It holds no other version in memory. */
     public StoredVersion detached() {
         if (!manifest.tail().isEmpty()) {
-            return new StoredVersion(
-                    id, versioned, manifest.withTail(manifest.tail().detached()));
+            return withManifest(manifest.withTail(manifest.tail().detached()));
         }
         return manifest.content() instanceof Manifest.Inline inline
-                ? new StoredVersion(id, versioned, manifest.withContent(inline.detached()))
+                ? withManifest(manifest.withContent(inline.detached()))
                 : this;
     }
 
     public StoredVersion withNotes(Notes notes) {
-        return new StoredVersion(id, versioned, manifest.withNotes(notes));
+        return withManifest(manifest.withNotes(notes));
+    }
+
+    StoredVersion withManifest(Manifest other) {
+        return new StoredVersion(id, versioned, other, ordinal);
+    }
+
+    StoredVersion withOrdinal(long other) {
+        return new StoredVersion(id, versioned, manifest, other);
+    }
+
+    @Override
+    public long lowestOrdinal() {
+        return ordinal;
+    }
+
+    public VersionId fileId() {
+        return manifest.fileId(id);
     }
 
     public FileInfo info(RegisterKey key) {

@@ -12,6 +12,7 @@ import io.keplerfs.files.format.History;
 import io.keplerfs.files.format.HistoryFormat;
 import io.keplerfs.files.format.HistoryPage;
 import io.keplerfs.files.format.Manifest;
+import io.keplerfs.files.format.Ordinals;
 import io.keplerfs.files.format.StoredVersion;
 import io.keplerfs.spi.Pin;
 import io.keplerfs.spi.RegisterKey;
@@ -45,13 +46,13 @@ public final class HistoryReader {
         ChunkRef chunk = page.chunk();
         List<StoredVersion> cached = pages.getIfPresent(chunk);
         if (cached != null) {
-            return completedFuture(cached);
+            return completedFuture(Ordinals.ofPage(page, cached));
         }
         Pin pin = new Pin(page.upload(), key.bucket(), key.key());
         return chunks.readWhole(chunk, pin, PutOptions.DEFAULT_TIMEOUT).thenApply(bytes -> {
             List<StoredVersion> versions = HistoryFormat.readPage(bytes);
             pages.put(chunk, versions);
-            return versions;
+            return Ordinals.ofPage(page, versions);
         });
     }
 

@@ -10,6 +10,7 @@ import io.keplerfs.VersionPage;
 import io.keplerfs.base.async.Futures;
 import io.keplerfs.base.async.Loop;
 import io.keplerfs.base.expiry.TimedVersions;
+import io.keplerfs.base.wire.FormatLevel;
 import io.keplerfs.cluster.register.value.ListResult;
 import io.keplerfs.cluster.register.value.RegisterValue;
 import io.keplerfs.files.context.RegisterReader;
@@ -17,6 +18,7 @@ import io.keplerfs.files.format.BucketRecord;
 import io.keplerfs.files.format.History;
 import io.keplerfs.files.format.HistoryFormat;
 import io.keplerfs.files.format.HistoryPage;
+import io.keplerfs.files.format.Ordinals;
 import io.keplerfs.files.format.OwnKeys;
 import io.keplerfs.files.format.StoredVersion;
 import io.keplerfs.spi.Fold;
@@ -29,6 +31,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -68,6 +71,9 @@ public final class VersionLister {
 
     /** The files of {@link #versions}, and of the first version for which the page had no room. */
     private final List<FileInfo> offered = new ArrayList<>();
+
+    /** Those of {@link #offered}. */
+    private final List<Long> ordinals = new ArrayList<>();
 
     private final List<String> prefixes = new ArrayList<>();
     /** Null unless the caller wants the times. */
@@ -134,23 +140,21 @@ public final class VersionLister {
                 .thenApply(full -> page());
     }
 
-    /**
-     * The caller may remove the last version before it asks for the next page, which then begins at the first lower id. Writes that
-     * overlap are not in the order of their ids. So a page ends a little earlier if the next version has a higher id.
-     */
     private VersionPage page() {
         if (!overflowed) {
             return new VersionPage(versions, prefixes, Optional.empty(), Optional.empty());
-        }
-        int end = versions.size();
-        while (end > 0 && end < offered.size() && rises(offered.get(end - 1), offered.get(end))) {
-            end--;
-        }
-        if (end == versions.size()
-                || end == 0
-                || !offered.get(end - 1).key().equals(offered.get(end).key())) {
+        } else if (lastVersion.isEmpty()) {
             return new VersionPage(versions, prefixes, last, lastVersion);
         }
+        int end = versions.size();
+        long ordinal = ordinals.get(end - 1);
+        boolean isShared = end < offered.size()
+                && ordinals.get(end) == ordinal
+                && offered.get(end).key().equals(last.orElseThrow());
+        if (ordinal != Ordinals.NONE && !isShared) {
+            return new VersionPage(versions, prefixes, last, Optional.of(Ordinals.cursorBehind(ordinal)));
+        }
+        end = PageEnds.before(end, offered);
         return new VersionPage(
                 versions.subList(0, end),
                 prefixes,
@@ -158,14 +162,25 @@ public final class VersionLister {
                 Optional.of(offered.get(end - 1).version()));
     }
 
-    private static boolean rises(FileInfo one, FileInfo next) {
-        return one.key().equals(next.key())
-                && one.version().compareTo(next.version()) < 0
-                && !isOfSameMillisecond(one.version(), next.version());
+    private CompletableFuture<Void> addBelow(String key, long ordinal) {
+        RegisterKey register = record.registerOf(bucket, key);
+        // Another node has made the cursor, and may have learned first that the level has risen.
+        return read(register)
+                .thenApply(Ordinals::number)
+                .thenCompose(history -> addHistory(
+                        register,
+                        history,
+                        UNKNOWN,
+                        page -> page.lowestOrdinal() < ordinal,
+                        version -> version.ordinal() < ordinal));
     }
 
-    /** Adds the versions behind this one. If it is gone, those from the first lower id on. No page before that place is read. */
+    /** Adds the versions behind a cursor or a version. If that version is gone, those from the first lower id on. No earlier page is read. */
     private CompletableFuture<Void> addOlder(String key, VersionId name) {
+        OptionalLong ordinal = Ordinals.inCursor(name);
+        if (ordinal.isPresent()) {
+            return addBelow(key, ordinal.getAsLong());
+        }
         RegisterKey register = record.registerOf(bucket, key);
         return read(register)
                 .thenCompose(history -> current.history()
@@ -175,8 +190,8 @@ public final class VersionLister {
                                 return addHistory(register, history, UNKNOWN, page -> true, version -> true);
                             }
                             AtomicBoolean begun = new AtomicBoolean();
-                            Predicate<VersionId> begins =
-                                    id -> begun.get() || id.compareTo(name) < 0 || isOfSameMillisecond(id, name);
+                            Predicate<VersionId> begins = id ->
+                                    begun.get() || id.compareTo(name) < 0 || PageEnds.isOfSameMillisecond(id, name);
                             return found.isPresent()
                                     ? addHistory(
                                             register,
@@ -194,11 +209,6 @@ public final class VersionLister {
                                                 return begun.get();
                                             });
                         }));
-    }
-
-    /** Such ids tell no order, even of writes that came one after the other. */
-    private static boolean isOfSameMillisecond(VersionId one, VersionId other) {
-        return one.notBeforeMillis().isPresent() && one.notBeforeMillis().equals(other.notBeforeMillis());
     }
 
     private CompletableFuture<Void> addKeys(String after) {
@@ -305,10 +315,11 @@ public final class VersionLister {
      */
     private CompletableFuture<Void> addHistory(
             RegisterKey key,
-            History history,
+            History stored,
             long arrivedMillis,
             Predicate<HistoryPage> needed,
             Predicate<StoredVersion> wanted) {
+        History history = current.views().level().has(FormatLevel.SEVEN) ? Ordinals.number(stored) : stored;
         return loop.forEach(history.items(), item -> {
             CompletableFuture<List<StoredVersion>> some = item instanceof StoredVersion version
                     ? completedFuture(List.of(version))
@@ -322,14 +333,18 @@ public final class VersionLister {
                 }
                 boolean isNewest = version == history.items().get(0);
                 long written = version.manifest().written().clusterMillis();
-                add(version.describe(key, isNewest), isNewest ? Math.max(written, arrivedMillis) : written);
+                add(
+                        version.describe(key, isNewest),
+                        version.ordinal(),
+                        isNewest ? Math.max(written, arrivedMillis) : written);
             }));
         });
     }
 
-    private void add(FileVersion version, long clusterMillis) {
+    private void add(FileVersion version, long ordinal, long clusterMillis) {
         if (!overflowed) {
             offered.add(version.file());
+            ordinals.add(ordinal);
         }
         if (takes(version.file().key(), Optional.of(version.file().version()))) {
             versions.add(version);

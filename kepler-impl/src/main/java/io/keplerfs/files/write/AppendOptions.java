@@ -26,7 +26,9 @@ final class AppendOptions {
         PutOptions options = Parts.plain(asked);
         options = asked.isRetry() ? options.retryOf(id) : options.withVersion(id);
         WriteCondition ifStill = target.condition().ifStill(base);
-        return target.with(ifStill).with(describe(ifStill.addTokenTo(options), base, target.register(), asked));
+        return target.continuing(base.map(StoredVersion::fileId).orElse(VersionId.NONE))
+                .with(ifStill)
+                .with(describe(ifStill.addTokenTo(options), base, target.register(), asked));
     }
 
     /** The result has the old data key in its notes, which tells {@link FileEncryption} how to encrypt. Stored bytes inherit nothing. */

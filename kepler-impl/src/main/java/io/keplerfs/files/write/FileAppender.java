@@ -12,7 +12,6 @@ import io.keplerfs.files.context.CallContext;
 import io.keplerfs.files.context.PutContent;
 import io.keplerfs.files.context.PutTarget;
 import io.keplerfs.files.context.UploadSource;
-import io.keplerfs.spi.RegisterKey;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
@@ -20,12 +19,6 @@ import java.util.function.Function;
 
 /** Admits the appends of this node, and lets those of one file take turns. {@link Append} runs one of them. Thread-safe. */
 public record FileAppender(FilePut put, FileJoiner joiner, WriteTurns queues, Moves moves) {
-    /** Ends the moves that appends meet. */
-    public interface Moves {
-        /** Completes or releases the move of which this version is the source or the copy. It takes no turn in the file's queue. */
-        CompletableFuture<?> settle(RegisterKey register, FileInfo file, CallContext call);
-    }
-
     public CompletableFuture<FileInfo> run(
             String bucket,
             String key,

@@ -17,6 +17,7 @@ import io.keplerfs.Waiting;
 import io.keplerfs.base.async.Futures;
 import io.keplerfs.base.async.Loop;
 import io.keplerfs.base.async.Patience;
+import io.keplerfs.base.wire.FormatLevel;
 import io.keplerfs.cluster.register.Terms;
 import io.keplerfs.cluster.register.value.BallotWindow;
 import io.keplerfs.cluster.register.value.ChangeFunction;
@@ -40,6 +41,7 @@ import io.keplerfs.files.context.PutTarget;
 import io.keplerfs.files.context.WriteCondition;
 import io.keplerfs.files.fast.FastWrites;
 import io.keplerfs.files.format.BucketRecord;
+import io.keplerfs.files.format.History;
 import io.keplerfs.files.format.Manifest;
 import io.keplerfs.files.format.NameRules;
 import io.keplerfs.files.format.StoredVersion;
@@ -74,7 +76,8 @@ public record FileCommitter(
         WriteForwarder forwarder,
         FastWrites fastWrites,
         CurrentVersionReader versions,
-        QuotaGuard quotas) {
+        QuotaGuard quotas,
+        Moves moves) {
     /** Fails if the bucket is missing, or takes no write of this durability. */
     private CompletableFuture<BucketRecord> findBucket(String bucket, Durability durability, Duration timeout) {
         return durability == Durability.FAST ? bucketForFast(bucket, timeout) : buckets.require(bucket, timeout);
@@ -137,14 +140,43 @@ public record FileCommitter(
         boolean hasOwnId = put.options().version().isPresent();
         return Futures.start(() -> {
             FileChange.Origin origin = FileChange.Origin.of(put);
+            Manifest ofFile = views.level().has(FormatLevel.SEVEN) ? sent.withFile(put.file()) : sent;
             Manifest manifest = origin.isRestore()
-                    ? sent
+                    ? ofFile
                     : FileRules.withDefaultRetention(
-                            key, sent, buckets.known(key.bucket()).settings());
-            return commit(new CommitRequest(key, version, manifest, put.condition(), origin, hasOwnId, terms))
-                    .thenApply(committed ->
-                            new Written(manifest.info(key, version, committed.versioned()), committed.done()));
+                            key, ofFile, buckets.known(key.bucket()).settings());
+            return afterMoves(
+                            new CommitRequest(key, version, manifest, put.condition(), origin, hasOwnId, terms),
+                            put.call())
+                    .thenApply(committed -> {
+                        Manifest stored = origin == FileChange.Origin.PATCH
+                                ? asStored(committed.done().value(), version, manifest)
+                                : manifest;
+                        return new Written(stored.info(key, version, committed.versioned()), committed.done());
+                    });
         });
+    }
+
+    /** The commit gives a patch its file and its notes. */
+    private static Manifest asStored(RegisterValue value, VersionId version, Manifest sent) {
+        return History.of(value).find(version).map(StoredVersion::manifest).orElse(sent);
+    }
+
+    /** A move ends outside the commit, because its last step needs a commit of the same file. */
+    private CompletableFuture<CommitOutcome.Committed> afterMoves(CommitRequest request, CallContext call) {
+        return commit(request)
+                .exceptionallyCompose(Futures.recover(
+                        UnavailableException.class,
+                        refused -> !refused.isInMove() || call.isOver() || call.deadline.isOver()
+                                ? failedFuture(refused)
+                                : moves.awaitEnd(request.key(), call)
+                                        .thenCompose(ended -> afterMoves(
+                                                request.with(request.terms()
+                                                        .then(
+                                                                false,
+                                                                request.terms().route(),
+                                                                call.left())),
+                                                call))));
     }
 
     /** @param chunks null for a file that is stored within its manifest */

@@ -124,15 +124,20 @@ public final class FileJoiner {
         if (!BucketNames.bucketOf(source.register().bucket()).equals(bucket)) {
             return QuotaCredit.NONE;
         }
-        boolean isMove = MoveClaim.in(source.manifest().notes())
+        boolean isCounted = !source.register().key().endsWith("/")
+                && !ReservedKeys.hasLeaseName(source.register().key());
+        return isMove(source, options)
+                        && isCounted
+                        && !buckets.known(source.register().bucket()).keepsVersions()
+                ? ofMove
+                : new QuotaCredit(ReservedKeys.isDraft(source.register().key()) ? source.length() : 0, 0);
+    }
+
+    private static boolean isMove(StoredRange source, PutOptions options) {
+        return MoveClaim.in(source.manifest().notes())
                 .filter(claim -> claim.source().equals(source.version())
                         && options.version().equals(Optional.of(claim.id())))
                 .isPresent();
-        boolean isCounted = !source.register().key().endsWith("/")
-                && !ReservedKeys.hasLeaseName(source.register().key());
-        return isMove && isCounted && !buckets.known(source.register().bucket()).keepsVersions()
-                ? ofMove
-                : new QuotaCredit(ReservedKeys.isDraft(source.register().key()) ? source.length() : 0, 0);
     }
 
     /**
@@ -306,8 +311,13 @@ public final class FileJoiner {
             FileEncryption.Write target,
             QuotaCredit credit,
             CallContext call) {
-        PutTarget to =
-                forCommit(new PutTarget(register, target.options(), call, credit), register.equals(source.register()));
+        boolean keepsFile = isMove(source, given)
+                && source.isWhole()
+                && register.bucket().equals(source.register().bucket());
+        VersionId file = keepsFile ? source.manifest().fileId(source.version()) : VersionId.NONE;
+        PutTarget to = forCommit(
+                new PutTarget(register, target.options(), call, credit).continuing(file),
+                register.equals(source.register()));
         String bucket = BucketNames.bucketOf(register.bucket());
         if (source.manifest().content() instanceof Manifest.Inline inline
                 && put.inline().keepsCopyInline(bucket, source.length(), to.options())

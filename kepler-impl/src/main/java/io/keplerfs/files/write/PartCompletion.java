@@ -204,6 +204,7 @@ public final class PartCompletion {
                 .withNotes(given.notes().equals(Notes.NONE) ? open.notes() : given.notes());
         VersionId own = given.version().orElseThrow();
         options = given.inherits() ? options.withInheritance() : options;
+        options = given.keepsAttributes() ? options.withKeptAttributes() : options;
         if (given.restoredDate().isPresent()) {
             options = options.withRestored(given.restoredDate().get(), given.restoredAsVersioned());
         }

@@ -7,6 +7,7 @@ import io.keplerfs.PartLayout;
 import io.keplerfs.PartUploadInfo.State;
 import io.keplerfs.Receipt;
 import io.keplerfs.base.wire.BucketNames;
+import io.keplerfs.base.wire.FormatLevel;
 import io.keplerfs.base.wire.WireReader;
 import io.keplerfs.base.wire.WireWriter;
 import io.keplerfs.cluster.register.value.RegisterValue;
@@ -14,8 +15,8 @@ import io.keplerfs.files.context.WriteCondition;
 import io.keplerfs.files.format.HistoryFormat;
 import io.keplerfs.files.format.Manifest;
 import io.keplerfs.files.format.PartUploadName;
+import io.keplerfs.files.format.TraitFormat;
 import io.keplerfs.files.format.WriteTime;
-import io.keplerfs.inner.Trait;
 import io.keplerfs.values.VersionId;
 import java.time.Instant;
 import java.util.List;
@@ -29,7 +30,7 @@ import java.util.Optional;
  * u8 format = 1 | u8 state: 0 open, 1 completing, 2 done | long active | long size, -1 for any | text type | pairs
  *     | bool, [ text if match ] | bool if absent | bool, [ long token ] | bool, [ attempt ] | more
  * attempt   uuid version | uuid fence | text choice | long size | long date | bool, [ receipt ]
- * more      begun: long date, long cluster time, bool false | bool expires | notes | bool if present | bool, [ text if tag ] | bool, [ text if not tag ]
+ * more      begun: long date, long cluster time, bool false | bool expires | notes | bool if present | two of {@link TraitFormat}
  *           | bool versioned, notes: of the attempt, if there is one. Earlier releases wrote none of this
  * receipt   text durability | uint copies | list of owner | list of pending owner
  * </pre>
@@ -139,7 +140,7 @@ public record PartUploadRecord(
                 done.versioned);
     }
 
-    byte[] toBytes() {
+    byte[] toBytes(FormatLevel level) {
         WireWriter out = new WireWriter().u8(FORMAT).u8(STATES.indexOf(state)).int64(activeMillis);
         out.int64(layout.map(PartLayout::sizeBytes).orElse(-1L))
                 .text(contentType)
@@ -149,8 +150,8 @@ public record PartUploadRecord(
         out.optional(attempt, (to, last) -> last.writeTo(to));
         begun.writeTo(out);
         HistoryFormat.writeNotes(out.bool(expires), notes).bool(condition.onlyIfPresent());
-        out.optional(condition.required().map(Trait::tag), WireWriter::text)
-                .optional(condition.excluded().map(Trait::tag), WireWriter::text);
+        TraitFormat.write(out, condition.required(), level);
+        TraitFormat.write(out, condition.excluded(), level);
         attempt.ifPresent(last -> HistoryFormat.writeNotes(out.bool(last.versioned), last.notes));
         return out.toBytes();
     }
@@ -194,8 +195,8 @@ public record PartUploadRecord(
                 condition.onlyIfAbsent(),
                 condition.token(),
                 in.bool(),
-                in.optional(WireReader::text).map(Trait::of),
-                in.optional(WireReader::text).map(Trait::of));
+                TraitFormat.read(in),
+                TraitFormat.read(in));
         return new PartUploadRecord(
                 state,
                 activeMillis,

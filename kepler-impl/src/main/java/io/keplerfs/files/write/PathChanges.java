@@ -1,16 +1,20 @@
 package io.keplerfs.files.write;
 
 import static java.util.concurrent.CompletableFuture.completedFuture;
+import static java.util.concurrent.CompletableFuture.failedFuture;
 
 import io.keplerfs.FileInfo;
-import io.keplerfs.ForbiddenException;
+import io.keplerfs.IndeterminateException;
 import io.keplerfs.InvalidRequestException;
+import io.keplerfs.KeplerException;
 import io.keplerfs.PutOptions;
+import io.keplerfs.UnavailableException;
 import io.keplerfs.base.async.Deadline;
 import io.keplerfs.base.async.Futures;
 import io.keplerfs.base.async.Times;
 import io.keplerfs.files.admission.Demand;
 import io.keplerfs.files.commit.FileEdits;
+import io.keplerfs.files.commit.FileRules;
 import io.keplerfs.files.commit.RightOfWay;
 import io.keplerfs.files.context.CallContext;
 import io.keplerfs.files.context.NodeContext;
@@ -38,11 +42,11 @@ public record PathChanges(
         Lister lister,
         RightOfWay rightOfWay,
         SpentIds spent)
-        implements FileAppender.Moves {
+        implements Moves {
     /** A living mover needs a few round trips. */
     private static final Duration SLOWEST_MOVE = Duration.ofSeconds(4);
 
-    static final Duration BETWEEN_LOOKS = Duration.ofMillis(50);
+    private static final Duration BETWEEN_LOOKS = Duration.ofMillis(50);
 
     public static Demand demandOf(String bucket, String key, PathChange change, PutOptions options) {
         Demand demand = change instanceof PathChange.Move move
@@ -70,48 +74,72 @@ public record PathChanges(
         return changed.thenApply(done -> id);
     }
 
-    /** How long a change waits for a move that this node cannot end. */
-    static Deadline patience(NodeContext node, CallContext call) {
-        return Deadline.after(node.loop(), Times.min(SLOWEST_MOVE, call.left().dividedBy(2)));
+    @Override
+    public CompletableFuture<?> awaitEnd(RegisterKey register, CallContext call) {
+        return awaitEnd(
+                register,
+                Deadline.after(node.loop(), Times.min(SLOWEST_MOVE, call.left().dividedBy(2))),
+                call);
     }
 
-    /** Ends the move of a version. Completes with false if the claim stays, because it must not block its file for good. */
-    public CompletableFuture<Boolean> awaitMove(RegisterKey register, VersionId source, CallContext call) {
-        return awaitMove(register, source, patience(node, call), call);
+    private CompletableFuture<Boolean> awaitEnd(RegisterKey register, Deadline patience, CallContext call) {
+        return findInMove(register, call)
+                .thenCompose(found -> found.isEmpty()
+                        ? completedFuture(true)
+                        : tryToEnd(register, found.get(), call).thenCompose(hasEnded -> {
+                            if (hasEnded) {
+                                return completedFuture(true);
+                            } else if (patience.isOver() || call.isOver()) {
+                                return failedFuture(new UnavailableException(FileRules.unfinishedMove(found.get())));
+                            }
+                            return completedFuture(BETWEEN_LOOKS)
+                                    .thenComposeAsync(node.loop()::elapsed, node.loop()::execute)
+                                    .thenCompose(later -> awaitEnd(register, patience, call));
+                        }));
     }
 
-    private CompletableFuture<Boolean> awaitMove(
-            RegisterKey register, VersionId source, Deadline patience, CallContext call) {
-        return files.versions().newest(register, call.left()).thenCompose(value -> {
-            Optional<FileInfo> claimed = StoredVersion.current(value)
-                    .map(version -> version.info(register))
-                    .filter(file -> file.version().equals(source)
-                            && MoveNote.claims(file.etag(), file.notes().pairs()));
-            if (claimed.isEmpty() || patience.isOver() || call.isOver()) {
-                return completedFuture(claimed.isEmpty());
-            }
-            return settle(register, claimed.get(), call)
-                    .thenApply(settled -> true)
-                    .exceptionallyCompose(Futures.fallback(InvalidRequestException.class, false))
-                    .exceptionallyCompose(Futures.fallback(ForbiddenException.class, false))
-                    .thenComposeAsync(tried -> node.loop().elapsed(BETWEEN_LOOKS), node.loop()::execute)
-                    .thenCompose(later -> awaitMove(register, source, patience, call));
-        });
+    private CompletableFuture<Optional<FileInfo>> findInMove(RegisterKey register, CallContext call) {
+        return files.versions()
+                .newest(register, call.left())
+                .thenApply(value -> StoredVersion.current(value)
+                        .map(version -> version.info(register))
+                        .filter(file ->
+                                isClaimed(file) || MoveClaim.behind(file).isPresent()));
+    }
+
+    private static boolean isClaimed(FileInfo file) {
+        return MoveNote.claims(file.etag(), file.notes().pairs());
+    }
+
+    /** A step with an unknown outcome says nothing about the change that waits, which has not been sent. */
+    private CompletableFuture<Boolean> tryToEnd(RegisterKey register, FileInfo file, CallContext call) {
+        CompletableFuture<Boolean> isAnswered = settle(file, call)
+                .thenApply(settled -> true)
+                .exceptionallyCompose(Futures.recover(
+                        KeplerException.class,
+                        failure -> completedFuture(!(failure instanceof UnavailableException
+                                || failure instanceof IndeterminateException))));
+        return isClaimed(file)
+                ? isAnswered
+                        .thenCompose(any -> findInMove(register, call))
+                        .thenApply(now -> now.filter(PathChanges::isClaimed).isEmpty())
+                : isAnswered;
     }
 
     /** A claim names its keys as its file system sees them. A wrapper of the bucket may have changed them. */
-    @Override
-    public CompletableFuture<?> settle(RegisterKey register, FileInfo file, CallContext call) {
-        Optional<String> named = MoveClaim.in(file.notes())
-                .map(claim -> claim.source().equals(file.version()) ? claim.sourceKey() : claim.targetKey())
-                .filter(file.key()::endsWith);
-        if (named.isEmpty()) {
-            return completedFuture(false);
+    private CompletableFuture<?> settle(FileInfo file, CallContext call) {
+        MoveClaim claim = MoveClaim.in(file.notes()).orElseThrow();
+        String named = isClaimed(file) ? claim.sourceKey() : claim.targetKey();
+        CallContext beside = call.beside(Demand.of(Demand.Kind.JOIN, call.left()));
+        if (!file.key().endsWith(named)) {
+            return isClaimed(file)
+                    ? stepsIn(file.bucket(), "", beside)
+                            .thenCompose(steps -> new MoveProtocol(steps).releaseIfStuck(claim, file))
+                    : completedFuture(false);
         }
-        String prefix =
-                file.key().substring(0, file.key().length() - named.get().length());
-        return stepsIn(file.bucket(), prefix, call.beside(Demand.of(Demand.Kind.JOIN, call.left())))
-                .thenCompose(steps -> steps.find(named.get())
+        String prefix = file.key().substring(0, file.key().length() - named.length());
+        return stepsIn(file.bucket(), prefix, beside)
+                .thenCompose(steps -> steps.find(named)
                         .thenCompose(Futures.ifPresent(now -> settle(steps, now).thenAccept(ended -> {}))));
     }
 
@@ -125,7 +153,8 @@ public record PathChanges(
             return moves.settle(file, any -> false);
         }
         return steps.find(claim.get().targetKey())
-                .thenCompose(target -> target.map(moves::deleteSourceOf).orElseGet(() -> completedFuture(false)));
+                .thenCompose(target -> target.map(moves::deleteSourceOf).orElseGet(() -> completedFuture(false)))
+                .thenCompose(isDeleted -> isDeleted ? completedFuture(true) : moves.releaseIfStuck(claim.get(), file));
     }
 
     private CompletableFuture<NodeMoveSteps> stepsIn(String bucket, String prefix, CallContext call) {

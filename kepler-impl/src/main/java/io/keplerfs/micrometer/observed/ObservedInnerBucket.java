@@ -22,6 +22,11 @@ final class ObservedInnerBucket extends ObservedBucket implements InnerBucket {
     }
 
     @Override
+    public CompletableFuture<VersionId> newIdAsync() {
+        return own.newIdAsync();
+    }
+
+    @Override
     public boolean isEmbedded() {
         return own.isEmbedded();
     }
@@ -52,9 +57,10 @@ final class ObservedInnerBucket extends ObservedBucket implements InnerBucket {
     }
 
     @Override
-    public CompletableFuture<FileInfo> replaceCurrentNotesAsync(FileInfo seen, Notes notes, boolean overridesHold) {
+    public CompletableFuture<FileInfo> replaceCurrentNotesAsync(
+            FileInfo seen, Notes notes, boolean overridesHold, boolean ifFile) {
         return observer.at(seen.key())
-                .async("replaceCurrentNotes", () -> own.replaceCurrentNotesAsync(seen, notes, overridesHold));
+                .async("replaceCurrentNotes", () -> own.replaceCurrentNotesAsync(seen, notes, overridesHold, ifFile));
     }
 
     @Override

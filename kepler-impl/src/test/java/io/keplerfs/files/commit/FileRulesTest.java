@@ -12,6 +12,8 @@ import io.keplerfs.NotFoundException;
 import io.keplerfs.Notes;
 import io.keplerfs.PreconditionFailedException;
 import io.keplerfs.PutOptions;
+import io.keplerfs.UnavailableException;
+import io.keplerfs.base.wire.FormatLevel;
 import io.keplerfs.cluster.register.value.ChangeFunction;
 import io.keplerfs.cluster.register.value.RegisterValue;
 import io.keplerfs.files.commit.FileChange.Origin;
@@ -37,18 +39,18 @@ import org.junit.jupiter.params.provider.MethodSource;
 /** Has a row for each kind of change, and a column for each state of a file. */
 class FileRulesTest {
     /**
-     * A number counts the versions and markers afterwards. 400 to 412 are refusals. The column "pending" tells what becomes of a pending
+     * A number counts the versions and markers afterwards. 400 to 412 are refusals, and at 503 a move must end first. The column "pending" tells what becomes of a pending
      * fast write. The row "append" is the question before an append, and "appended" is its commit.
      */
     private static final String TABLE = """
             change       absent   plain    replaced fenced   repeated claimed  moved    held     retained versions pending
-            put          1        1        1        1        same     1        1        403      2        3        dropped
-            ifMatch      412      1        412      1        same     1        1        403      2        3        first
+            put          1        1        1        1        same     503      1        403      2        3        dropped
+            ifMatch      412      1        412      1        same     503      1        403      2        3        first
             ifAbsent     1        412      412      412      same     412      412      412      412      412      first
-            fenced       1        1        1        412      same     1        1        403      2        3        dropped
-            copy         1        1        1        1        same     1        1        403      2        3        first
-            join         1        1        1        412      same     1        1        403      2        3        first
-            multipart    412      1        412      1        same     1        1        403      2        3        first
+            fenced       1        1        1        412      same     503      1        403      2        3        dropped
+            copy         1        1        1        1        same     503      1        403      2        3        first
+            join         1        1        1        412      same     503      1        403      2        3        first
+            multipart    412      1        412      1        same     503      1        403      2        3        first
             append       go       go       go       412      go       source   copy     go       go       go       first
             appended     404      1        412      1        same     412      412      403      2        3        first
             patch        412      1        412      1        same     412      1        403      2        3        first
@@ -122,7 +124,7 @@ class FileRulesTest {
             case "copy" -> write(plain, Origin.STORED_FILES);
             case "join" -> write(fenced, Origin.STORED_FILES);
             case "multipart" -> write(ifSeen, Origin.STORED_FILES);
-            case "append" -> new FileChange.Extension(WriteCondition.of(fenced), Optional.empty());
+            case "append" -> new FileChange.Extension(WriteCondition.of(fenced));
             case "appended" ->
                 write(ifSeen.withIfTag(WriteCondition.stateOf(manifest(SEEN)).tag()), Origin.CALLER);
             case "patch" -> write(ifSeen.withIfUnclaimed(), Origin.PATCH);
@@ -170,7 +172,8 @@ class FileRulesTest {
         StoredVersion seen = new StoredVersion(SEEN, false, manifest(SEEN));
         Hold retention = Hold.NONE.withRetention(Hold.Mode.COMPLIANCE, Instant.ofEpochMilli(2000));
         return switch (column) {
-            case "absent" -> new FileRules.State(KEY, RegisterValue.NONE, new History(List.of()), plain, NOW);
+            case "absent" ->
+                new FileRules.State(KEY, RegisterValue.NONE, new History(List.of()), plain, NOW, FormatLevel.NEWEST);
             case "plain" -> state(plain, 0, seen);
             case "replaced" -> state(plain, 0, new StoredVersion(OTHER, false, manifest(OTHER)));
             case "fenced" -> state(plain, 2, seen);
@@ -202,7 +205,7 @@ class FileRulesTest {
         History history = new History(List.of(versions));
         VersionId id = versions[0].id();
         var write = new ChangeFunction.Write(HistoryFormat.toBytes(history, id, 0), false, token);
-        return new FileRules.State(KEY, RegisterValue.first(id, 1, write), history, bucket, NOW);
+        return new FileRules.State(KEY, RegisterValue.first(id, 1, write), history, bucket, NOW, FormatLevel.NEWEST);
     }
 
     private static String describe(FileRules.Verdict verdict) {
@@ -221,7 +224,9 @@ class FileRulesTest {
                             NotFoundException.class,
                             "404",
                             PreconditionFailedException.class,
-                            "412")
+                            "412",
+                            UnavailableException.class,
+                            "503")
                     .getOrDefault(refusal.error().getClass(), refusal.toString());
         }
         return switch ((FileRules.Plain) verdict) {

@@ -54,13 +54,7 @@ final class BucketCaller extends Caller {
         String file = anyOf(round.files);
         switch (anyOf(round.bucketJobs)) {
             case PUT -> put(file);
-            case DELETE ->
-                change(
-                        Kind.REMOVES_DIRECTORY,
-                        file,
-                        "Bucket.delete " + file,
-                        DirectoryModel::deleteKey,
-                        () -> bucket.delete(keyOf(file)));
+            case DELETE -> delete(file);
             case SWEEP -> sweep();
             case UNDELETE -> undelete(file);
             case EXPIRE -> expire();
@@ -80,6 +74,15 @@ final class BucketCaller extends Caller {
                 "Bucket.put " + file + " " + content,
                 (model, call) -> model.putKey(call, content),
                 () -> bucket.put(keyOf(file), content.getBytes(UTF_8)));
+    }
+
+    void delete(String file) {
+        change(
+                Kind.REMOVES_DIRECTORY,
+                file,
+                "Bucket.delete " + file,
+                DirectoryModel::deleteKey,
+                () -> bucket.delete(keyOf(file)));
     }
 
     private void sweep() throws KeplerException {

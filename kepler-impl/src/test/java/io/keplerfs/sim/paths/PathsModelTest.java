@@ -61,7 +61,7 @@ class PathsModelTest {
         Set<String> race = Set.of(AllowedDifference.MOVE_RACE.name());
         RecordedSeeds.of(getClass(), "move-race")
                 .cover(race, MOST_SEEDS, RecordedSeeds.Search.inOrder(any -> true), seed -> {
-                    PathsWorkload run = PathsSimulation.run(seed, ScriptedRace.PUT_OVER_A_CLAIMED_SOURCE);
+                    PathsWorkload run = PathsSimulation.run(seed, ScriptedRace.DELETE_OF_A_CLAIMED_KEY);
                     assertThat(run.world.violations).as("seed %d", seed).isEmpty();
                     return needs(run, AllowedDifference.MOVE_RACE) ? race : Set.of();
                 });

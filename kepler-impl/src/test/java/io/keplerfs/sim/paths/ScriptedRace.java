@@ -8,7 +8,17 @@ import java.util.concurrent.CompletableFuture;
 
 /** The races that drawn calls reach too rarely. Each is one {@link Round} of real file systems, whose seed draws cluster and bucket. */
 enum ScriptedRace {
-    /** The old content of the source arrives at the target after a put has replaced it. */
+    /** The old content of the source arrives at the target after a delete of its key. */
+    DELETE_OF_A_CLAIMED_KEY("a", "b") {
+        @Override
+        void play(Round round, BucketCaller direct, PathCaller other) throws KeplerException {
+            HeldCall move = holdMoveBefore("join", round);
+            direct.delete(source);
+            other.read(target);
+            move.finish();
+        }
+    },
+    /** A put meets the claim of a mover that has yet to make its copy. */
     PUT_OVER_A_CLAIMED_SOURCE("a", "b") {
         @Override
         void play(Round round, BucketCaller direct, PathCaller other) throws KeplerException {

@@ -370,7 +370,7 @@ final class FileModel {
         return state.with(1 - call.file, copy).with(call, call.keepsSource ? null : new Transfer(transfer.taken, true));
     }
 
-    /** A source that somebody has replaced meanwhile stays. {@code Bucket.move} then fails. */
+    /** A source that somebody has replaced meanwhile stays. The move of a wrapper, which claims nothing, then fails. */
     private @Nullable State leave(Call call, State state) {
         Transfer transfer = state.transfers.get(call.number);
         if (transfer == null || !transfer.hasArrived) {
@@ -381,7 +381,7 @@ final class FileModel {
         if (source.maker == transfer.taken.maker) {
             return ended.with(call.file, source.replaced(call, null, 0));
         }
-        return call.way == Way.PATH ? ended : null;
+        return call.way == Way.WRAPPER ? null : ended;
     }
 
     /** Such a call must not act on content that is moving away. The rows of "Differences from a disk" let all others replace it. */

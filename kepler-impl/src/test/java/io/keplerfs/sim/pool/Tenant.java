@@ -148,6 +148,7 @@ public final class Tenant {
                 file.modifiedAt(),
                 file.receipt(),
                 file.notes(),
-                file.versioned());
+                file.versioned(),
+                file.fileId());
     }
 }

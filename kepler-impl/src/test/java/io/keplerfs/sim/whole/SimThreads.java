@@ -210,6 +210,9 @@ public final class SimThreads implements AutoCloseable {
         } else if (method.getName().equals("annotate")) {
             Method ofInner = InnerBucket.class.getMethod("annotate", method.getParameterTypes());
             return InvocationHandler.invokeDefault(view, ofInner, arguments);
+        } else if (method.getName().equals("move") && arguments.length == 3 && view instanceof InnerBucket) {
+            return InvocationHandler.invokeDefault(
+                    view, InnerBucket.class.getMethod("move", method.getParameterTypes()), arguments);
         } else if (method.isDefault() && method.getReturnType() != CompletableFuture.class) {
             return InvocationHandler.invokeDefault(view, method, arguments);
         } else if (method.getName().equals("put")) {

@@ -68,6 +68,9 @@ public final class OptionsParser {
                 .withMetadata(MetadataHeaders.read(headers));
         options = BodyMeaning.of(headers) == BodyMeaning.STORED ? options.withStoredBytes() : options;
         options = single(headers, InheritHeader.NAME, Words::truth).orElse(false) ? options.withInheritance() : options;
+        options = single(headers, InheritHeader.ATTRIBUTES, Words::truth).orElse(false)
+                ? options.withKeptAttributes()
+                : options;
         options = withVersion(options, headers, options::withVersion, options::retryOf);
         options = query.value(IF_PRESENT, false, Words::truth) ? options.withIfPresent() : options;
         options = query.text(IF_TAG).map(options::withIfTag).orElse(options);

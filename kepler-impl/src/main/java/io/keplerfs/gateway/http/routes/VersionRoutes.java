@@ -103,10 +103,11 @@ record VersionRoutes(Admission admission) {
 
     void replaceNotes(Exchange exchange, RequestTarget target, JsonObject body) throws RefusedRequestException {
         admission.require(exchange, Right.READ, target.bucket(), target.key());
-        target.query().allowOnly("version", "current", "ifCurrent", OVERRIDE_HOLD);
+        target.query().allowOnly("version", "current", "ifCurrent", "ifFile", OVERRIDE_HOLD);
+        Optional<VersionId> ifFile = id(target.query(), "ifFile");
         boolean ifCurrent = target.query().value("ifCurrent", false, Words::truth);
         boolean ofCurrent = !ifCurrent
-                && target.query().value("current", false, Words::truth)
+                && (ifFile.isPresent() || target.query().value("current", false, Words::truth))
                 && version(target.query()).isEmpty();
         Function<FileInfo, String> etag = ofCurrent ? NotesJson::etagOfAnyVersion : NotesJson::etag;
         boolean overridesHold = overridesHold(exchange);
@@ -118,6 +119,7 @@ record VersionRoutes(Admission admission) {
                 version(target.query()).ifPresent(gone -> races.lostRace(target.key(), gone, notes, ifCurrent));
             }
             FileInfo present = found.map(FileVersion::file)
+                    .filter(file -> ifFile.map(file.fileId()::equals).orElse(true))
                     .filter(file ->
                             etag.apply(NoteRights.shown(exchange.caller, file)).equals(seen))
                     .orElseThrow(() -> new PreconditionFailedException("this version of " + target.bucket() + "/"
@@ -130,7 +132,8 @@ record VersionRoutes(Admission admission) {
                 changed = CurrentNotes.OF_SEEN_VERSION.replaceAsync(
                         InnerBucket.require(bucket), present, allowed, overridesHold);
             } else if (ofCurrent) {
-                changed = CurrentNotes.OF_ANY_VERSION.replaceAsync(
+                CurrentNotes scope = ifFile.isPresent() ? CurrentNotes.OF_SAME_FILE : CurrentNotes.OF_ANY_VERSION;
+                changed = scope.replaceAsync(
                         InnerBucket.require(bucket), present, CurrentNotes.withKeyOf(present, allowed), overridesHold);
             } else {
                 changed = bucket.versions().replaceNotesAsync(present, allowed, overridesHold);
