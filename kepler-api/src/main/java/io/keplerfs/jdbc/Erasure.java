@@ -11,6 +11,7 @@ import io.keplerfs.UnavailableException;
 import io.keplerfs.VersionPage;
 import io.keplerfs.inner.Variants;
 import io.keplerfs.jdbc.SweepReport.Count;
+import io.keplerfs.restore.StateDate;
 import io.keplerfs.values.VersionId;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -63,6 +64,7 @@ final class Erasure {
     Erasure(
             SweepSettings settings,
             ErasureOrder order,
+            ErasureOrder.Creations creations,
             SweepTally tally,
             Sweep.Claim claim,
             Instant now,
@@ -76,7 +78,7 @@ final class Erasure {
         this.claim = claim;
         this.now = now;
         this.isDryRun = isDryRun;
-        this.isRestored = order.hasLostItsTimes(settings);
+        this.isRestored = order.hasLostItsTimes(creations);
         this.isConfirmed = order.isCommitted() && order.isOfQuery(settings) && !isRestored;
     }
 
@@ -242,8 +244,9 @@ final class Erasure {
                         .isEmpty();
     }
 
+    /** A file that was restored by hand has the date of its original in its id. That outlasts a later restore of the cluster. */
     private boolean isLater(FileInfo file) {
-        return !isRestored && file.modifiedAt().isAfter(order.time());
+        return !isRestored && StateDate.of(file, Instant.MIN).time().isAfter(order.time());
     }
 
     private void moveToTrash(FileInfo file) throws KeplerException {

@@ -36,6 +36,15 @@ record ErasureOrder(FileInfo file) {
     /** Orders for one target can have the same time, and each needs its own file. */
     private static final int MOST_AT_ONCE = 100;
 
+    /** When the bucket of the files and its trash were created. */
+    record Creations(String ofBucket, Instant ofTrash) {
+        static Creations read(SweepSettings settings) throws KeplerException {
+            return new Creations(
+                    creationOfBucket(settings),
+                    settings.cluster().bucketInfo(settings.path().trash()).createdAt());
+        }
+    }
+
     /** @throws IllegalArgumentException if the target is not below the path */
     static ErasureOrder store(SweepSettings settings, String target, Instant now) throws KeplerException {
         return store(settings, target, settings.queryHash(), now);
@@ -91,12 +100,8 @@ record ErasureOrder(FileInfo file) {
      * A restore by hand gives each file a new time, so that the order cannot tell it from a later upload. The restore of an empty cluster
      * keeps the times, and only that one can make an order older than the trash that it is in.
      */
-    boolean hasLostItsTimes(SweepSettings settings) throws KeplerException {
-        return !note(BUCKET).equals(creationOfBucket(settings))
-                && !file.modifiedAt()
-                        .isBefore(settings.cluster()
-                                .bucketInfo(settings.path().trash())
-                                .createdAt());
+    boolean hasLostItsTimes(Creations now) {
+        return !note(BUCKET).equals(now.ofBucket) && !file.modifiedAt().isBefore(now.ofTrash);
     }
 
     /** Another query may lack a table whose rows the application has kept. */

@@ -165,8 +165,12 @@ final class Sweep {
     private List<ErasureOrder> loadOrders() throws KeplerException {
         List<ErasureOrder> orders = ErasureOrder.all(settings);
         tally.add(Count.OPEN_ERASURES, orders.size());
-        for (ErasureOrder order : kind.looksAtFiles() ? orders : List.<ErasureOrder>of()) {
-            erasures.add(new Erasure(settings, order, tally, claim, now, kind == Kind.DRY_RUN));
+        if (orders.isEmpty() || !kind.looksAtFiles()) {
+            return orders;
+        }
+        ErasureOrder.Creations creations = ErasureOrder.Creations.read(settings);
+        for (ErasureOrder order : orders) {
+            erasures.add(new Erasure(settings, order, creations, tally, claim, now, kind == Kind.DRY_RUN));
             claim.keep(false);
         }
         return orders;

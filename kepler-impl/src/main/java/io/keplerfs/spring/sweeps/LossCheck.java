@@ -105,12 +105,14 @@ public final class LossCheck implements SweptPath.Verdict {
 
     private FirstRows judge(SweptPath.Listener sweeper, List<SweptPath.Listener> all)
             throws KeplerException, InterruptedException {
-        if (sweeper.lacksAllFiles()) {
-            return FirstRows.NAME_OTHER_FILES;
-        } else if (!isAnyHome(all)) {
-            return FirstRows.NONE;
+        if (!sweeper.isHome()) {
+            if (sweeper.lacksAllFiles()) {
+                return FirstRows.NAME_OTHER_FILES;
+            } else if (!isAnyHome(all)) {
+                return FirstRows.NONE;
+            }
+            sweeper.markAsHome(); // A new path belongs where the files of the others are.
         }
-        sweeper.markAsHome(); // A new path belongs where the files of the others are.
         awaitsFirstRows = true;
         if (isUnknown()) {
             // The start of a cluster that has files must not depend on the database.

@@ -25,9 +25,11 @@ import io.keplerfs.inner.SweptPath;
 import io.keplerfs.inner.UploadPath;
 import io.keplerfs.jdbc.SweepReport;
 import io.keplerfs.jdbc.VirtualSweeper;
+import io.keplerfs.restore.StateDate;
 import io.keplerfs.sim.whole.SimThreads;
 import io.keplerfs.sim.whole.WholeNode;
 import io.keplerfs.sim.whole.World;
+import io.keplerfs.values.VersionId;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.time.Instant;
@@ -628,6 +630,28 @@ class SweepStoriesTest {
         assertThat(in(trash)).isEmpty();
     }
 
+    @Test
+    void anOrderCoversTheFilesOfARestoreByHandAfterARestoreThatKeepsTheDates() {
+        oldRows("4/photo");
+        name("other");
+        end(call(() -> sweeper.orderErasure("documents/4/")), /* isCommit= */ true);
+        call(() -> {
+            FileInfo lost = files.find("documents/4/photo").orElseThrow();
+            world.threads.sleep(ofMinutes(2));
+            long nowMillis = files.put(lost.key(), new byte[1]).modifiedAt().toEpochMilli();
+            VersionId id = StateDate.idOfRestored(files.name(), lost.key(), lost.modifiedAt(), nowMillis, false);
+            return files.put(lost.key(), new byte[1], PutOptions.defaults().withVersion(id));
+        });
+        call(() -> restoreWithDates(files));
+        call(() -> restoreWithDates(trash));
+
+        call(sweeper::sweep);
+
+        assertThat(secondPass().openErasures()).isZero();
+        assertThat(in(files)).containsExactly("other");
+        assertThat(in(trash)).isEmpty();
+    }
+
     private boolean restoreWithDates(Bucket bucket) throws KeplerException {
         BucketSettings settings = cluster.bucketInfo(bucket.name()).settings();
         Map<FileInfo, byte[]> saved = new LinkedHashMap<>();
@@ -643,7 +667,10 @@ class SweepStoriesTest {
             bucket.put(
                     file.key(),
                     copy.getValue(),
-                    PutOptions.defaults().withNotes(file.notes()).withRestored(file.modifiedAt(), false));
+                    PutOptions.defaults()
+                            .withNotes(file.notes())
+                            .withVersion(file.version())
+                            .withRestored(file.modifiedAt(), false));
         }
         return true;
     }
