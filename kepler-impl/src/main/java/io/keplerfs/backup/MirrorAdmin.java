@@ -420,7 +420,8 @@ public record MirrorAdmin(
                         .orElseGet(() -> failedFuture(missing(bucket, target))));
     }
 
-    private CompletableFuture<Optional<FollowerStatus>> find(String bucket, String target) {
+    /** Empty if the bucket has no follower for this target. */
+    public CompletableFuture<Optional<FollowerStatus>> find(String bucket, String target) {
         return isSystemOurs().thenCompose(isOurs -> reader().of(bucket, target, isOurs));
     }
 

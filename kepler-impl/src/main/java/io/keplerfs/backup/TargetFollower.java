@@ -81,8 +81,7 @@ final class TargetFollower implements Runnable {
     private Duration awaitAndHoldLease() throws InterruptedException {
         try {
             Bucket system = SystemBucket.create(environment.cluster());
-            LeaseOptions options = LeaseOptions.of(AwaitedWrites.holderName(environment.node()), TTL)
-                    .withPatience(PATIENCE);
+            LeaseOptions options = LeaseOptions.of(environment.node(), TTL).withPatience(PATIENCE);
             try (Lease lease = Lease.acquire(system, SystemBucket.lease(target.name()), options);
                     Term term = new Term(lease)) {
                 log.info("this node sends to target {}", target);

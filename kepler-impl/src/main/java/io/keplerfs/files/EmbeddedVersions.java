@@ -109,7 +109,7 @@ record EmbeddedVersions(String bucket, FileServices services, AsyncCalls calls)
             return services.historyReader
                     .all(key, history, version -> describe(key, history, version))
                     .thenCombine(
-                            services.versions.token(key, value),
+                            services.versions.token(key, value, services.self, left),
                             (versions, token) ->
                                     new KeyState(versions, token, keepsVersions || history.provesVersioning()));
         });

@@ -58,7 +58,7 @@ class LayersTest {
             entry("restore", List.of("admin", "values")),
             entry("folder", List.of("values", "restore")),
             entry("profile", List.of()),
-            entry("jdbc", List.of()));
+            entry("jdbc", List.of("restore")));
 
     /** The layers that each layer may use. A layer is a package with its children, and may also use kepler-api. */
     private static final Map<String, List<String>> LAYERS = layers();
@@ -79,7 +79,7 @@ class LayersTest {
                     "BallotWindow ChangeFunction ChangeResult HybridClock ListResult ReadResult RegisterValue SeenWrites Summary"
                             + " SpaceUse WriteFateResult"),
             entry("cluster.view.policy", "Autopilot Candidacy DiskRules"),
-            entry("cluster.view.release", "LevelStatus Release"),
+            entry("cluster.view.release", "BackupDuty LevelStatus Release"),
             entry("cluster.repair.audit", "ManifestAudit PeriodicWalk Scrub VersionChunks"),
             entry("cluster.repair.compare", "AntiEntropy"),
             entry("cluster.repair.context", "RegisterPage RepairContext RetentionTimes UploadNeedCheck"),

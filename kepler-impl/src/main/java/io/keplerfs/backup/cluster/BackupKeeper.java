@@ -73,6 +73,8 @@ public final class BackupKeeper {
 
     private record Known(UUID cluster, BackupState state) {}
 
+    private record Succession(UUID former, UUID successor) {}
+
     private final BackupPlan plan;
     private final OwnCluster own;
     private final LongSupplier clusterMillis;
@@ -89,8 +91,8 @@ public final class BackupKeeper {
     /** The buckets that get their mirrors when no node of the last release runs any more. */
     private volatile List<String> postponed = List.of();
 
-    /** The cluster that has lost its backup to a later generation, if it is that of this node. */
-    private volatile Optional<UUID> superseded = Optional.empty();
+    /** Present if the cluster of this node has lost its backup to a later generation. */
+    private volatile Optional<Succession> succession = Optional.empty();
 
     /** Confined to the thread. */
     private OptionalLong asksForSuccessorAtNanos = OptionalLong.empty();
@@ -148,7 +150,14 @@ public final class BackupKeeper {
 
     /** A merge of two generations would bring back each file that the later one has deleted. */
     public boolean forbidsMergeWith(UUID other) {
-        return hasAdoptedFrom(other) || (superseded.isPresent() && superseded.equals(own.id()));
+        return hasAdoptedFrom(other) || successor().isPresent();
+    }
+
+    /** Says which later cluster has adopted the backup of this one, which must then serve no calls. */
+    public Optional<String> successor() {
+        return succession
+                .filter(last -> own.id().equals(Optional.of(last.former)))
+                .map(last -> CatalogUpdate.adoptedBy(last.successor));
     }
 
     /** Whether the bucket gets its mirror only when no node of the last release runs. Until then, nothing waits for its backup. */
@@ -264,7 +273,7 @@ public final class BackupKeeper {
     private void lookForSuccessor(BackupEnvironment environment, boolean isInDoubt) {
         Optional<UUID> self = own.id();
         if (!isInDoubt || self.isEmpty() || plan.backup().isEmpty()) {
-            supersede(Optional.empty(), Optional.empty());
+            supersede(Optional.empty());
             return;
         } else if (asksForSuccessorAtNanos.stream()
                 .anyMatch(at -> !environment.clock().isDue(at))) {
@@ -276,17 +285,17 @@ public final class BackupKeeper {
                     .map(BackupHome.Seen::catalog)
                     .filter(catalog -> catalog.clusters().contains(self.get()) && !catalog.isOwnedBy(self.get()))
                     .flatMap(Catalog::owner);
-            supersede(self.filter(any -> successor.isPresent()), successor.map(CatalogUpdate::adoptedBy));
+            supersede(successor.map(later -> new Succession(self.get(), later)));
         } catch (IOException unknown) {
             log.debug("the target does not tell whether another cluster has adopted the backup", unknown);
         }
     }
 
-    private void supersede(Optional<UUID> cluster, Optional<String> why) {
-        if (!cluster.equals(superseded)) {
-            why.ifPresent(log::error);
-            superseded = cluster;
-            own.refuseCalls(why);
+    private void supersede(Optional<Succession> found) {
+        if (!found.equals(succession)) {
+            succession = found;
+            successor().ifPresent(log::error);
+            own.successorChanged();
         }
     }
 

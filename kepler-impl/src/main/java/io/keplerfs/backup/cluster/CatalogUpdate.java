@@ -11,6 +11,7 @@ import io.keplerfs.backup.cluster.BackupHome.Seen;
 import io.keplerfs.backup.cluster.BackupState.Listed;
 import io.keplerfs.backup.cluster.BackupState.Renewal;
 import io.keplerfs.backup.config.SealedKeys;
+import io.keplerfs.backup.mirror.MirrorRuns;
 import io.keplerfs.backup.mirror.MirrorTrial;
 import io.keplerfs.backup.mirror.SiteClaim;
 import io.keplerfs.backup.site.SiteKeys;
@@ -249,7 +250,8 @@ record CatalogUpdate(BackupPlan plan, BackupEnvironment environment, OwnCluster 
         for (Catalog.Entry entry : seen.catalog().entries()) {
             BucketInfo bucket = content.whole().get(entry.name());
             if (bucket != null && entry.exists()) {
-                if (!known.contains(entry.name())) {
+                // An adoption knows the buckets before it has written anything about them.
+                if (before.digest().isEmpty() || !known.contains(entry.name())) {
                     seen.home().signpost(seen.home().placeOf(entry));
                 }
                 declareMirror(bucket, entry.isAtRoot(), placement.moved.contains(entry.name()));
@@ -289,12 +291,14 @@ record CatalogUpdate(BackupPlan plan, BackupEnvironment environment, OwnCluster 
      * A mirror that exists keeps its options and its pause. A node of the last release would send any bucket to a root, so no mirror for
      * another place begins while such a node can take the lease.
      */
-    private void declareMirror(BucketInfo bucket, boolean isAtRoot, boolean hasMoved) throws KeplerException {
+    private void declareMirror(BucketInfo bucket, boolean isAtRoot, boolean hasMoved) throws IOException {
         BucketSettings present = bucket.settings();
         boolean isNew = FollowRule.in(present, target.name()).isEmpty();
         if (isNew ? !isAtRoot && own.mayRunLastRelease() : !hasMoved) {
             return;
         }
+        MirrorRuns.Stored.in(environment.cluster(), bucket.name(), target.name())
+                .setPlace(isAtRoot);
         BucketSettings marked = markIfTrash(bucket);
         FollowRule mirror =
                 FollowRule.mirror(target.name(), environment.clock().clusterMillis(), MirrorOptions.defaults());

@@ -31,8 +31,8 @@ public interface OwnCluster {
     /** Whether the node knows that no restore is due. */
     boolean isOpen();
 
-    /** Keeps the calls of a node that {@link #isOpen} out for this reason, or lets them in again. */
-    void refuseCalls(Optional<String> reason);
+    /** Is told that {@link BackupKeeper#successor} has changed. */
+    void successorChanged();
 
     /** Empty without discovery. */
     Optional<Memory> memory();

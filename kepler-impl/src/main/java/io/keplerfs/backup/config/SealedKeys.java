@@ -3,9 +3,11 @@ package io.keplerfs.backup.config;
 import io.keplerfs.InvalidRequestException;
 import io.keplerfs.KeplerCluster;
 import io.keplerfs.KeplerException;
+import io.keplerfs.Waiting;
 import io.keplerfs.admin.AccessKeys;
 import io.keplerfs.admin.ClusterAdmin;
 import io.keplerfs.base.wire.Codec;
+import io.keplerfs.restore.InnerAccessKeys;
 import io.keplerfs.spi.Keyring;
 import java.io.IOException;
 import java.io.StringReader;
@@ -61,14 +63,19 @@ public record SealedKeys(List<String> envelopes) {
         return envelopes.isEmpty() ? Optional.of(List.of()) : Optional.empty();
     }
 
-    /** Adds the keys that the cluster lacks. */
+    /** Adds the keys that the cluster of a node lacks. */
     public static void addMissing(List<AccessKeys.Created> keys, KeplerCluster cluster) throws KeplerException {
         AccessKeys stored = ClusterAdmin.of(cluster).accessKeys();
         Set<String> present =
                 stored.export().stream().map(one -> one.key().id()).collect(Collectors.toSet());
         for (AccessKeys.Created one : keys) {
             if (!present.contains(one.key().id())) {
-                stored.importKey(one.key().id(), one.secret(), ConfigApply.optionsOf(one.key()));
+                Waiting.forResult(((InnerAccessKeys) stored)
+                        .restoreAsync(
+                                one.key().id(),
+                                one.secret(),
+                                ConfigApply.optionsOf(one.key()),
+                                one.key().createdAt()));
             }
         }
     }

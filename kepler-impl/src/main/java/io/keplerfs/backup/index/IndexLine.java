@@ -10,6 +10,8 @@ import io.keplerfs.base.wire.StrictJson;
  * for a deleted file, {@code !} while its copy is being deleted, and {@code ?} for a refused key. A leading zero of the step
  * stands for {@code wasDeletedWhilePrivate}. Earlier releases ignore that zero, and drop it when they compact the index.
  *
+ * <p>{@code ! 1} stands for a deleted file that has a list of versions. Earlier releases take it for a delete under way.
+ *
  * @param identity tells the bytes and the description of the copy from those of other versions
  * @param step of the mirror when it wrote that copy
  * @param wasDeletedWhilePrivate whether the copy is kept although its file was deleted, at a time when no policy made that public
@@ -32,6 +34,16 @@ public record IndexLine(String key, String identity, long step, boolean wasDelet
         return new IndexLine(key, LEAVING, 0);
     }
 
+    /** The file is deleted, and the target has its older versions or its token. */
+    public static IndexLine onlyList(String key) {
+        return new IndexLine(key, LEAVING, 1);
+    }
+
+    public boolean hasOnlyList() {
+        return isLeaving() && step == 1;
+    }
+
+    /** Also true for {@link #onlyList}. */
     public boolean isLeaving() {
         return identity.equals(LEAVING);
     }

@@ -147,6 +147,10 @@ public final class IndexWriter {
         commit(objects, head.coverage());
     }
 
+    public boolean hasUnwritten(String key) {
+        return unwritten.containsKey(key);
+    }
+
     public int unwrittenLines() {
         return unwritten.size();
     }

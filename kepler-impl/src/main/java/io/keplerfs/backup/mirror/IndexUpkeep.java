@@ -20,7 +20,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Keeps the index at a site in step with the cursor of its follower. It outlives a delivery that fails, with the lines that are not
- * written yet. Only {@link #add} and {@link #announceDeletes} run on several threads.
+ * written yet. Only {@link #add}, {@link #announceDeletes} and {@link #requestProof} run on several threads.
  *
  * <p>The note beside the cursor names the write of the index that has all changes before that cursor. If there is none, or the site
  * has lost it, the index begins anew. A pass over all files then fills it, or else a comparison that names every key. Files go on
@@ -74,10 +74,10 @@ public final class IndexUpkeep {
     private Filling filling = Filling.WAITING;
     private boolean isLoaded;
     private boolean isStarted;
-    private String problem = "";
+    private volatile String problem = "";
     private int failuresInARow;
     private long retryAtNanos;
-    private long commitAtNanos;
+    private volatile long commitAtNanos;
     private long auditAtNanos;
     private boolean needsSecondAudit;
 
@@ -172,6 +172,20 @@ public final class IndexUpkeep {
                         failure);
             }
         }
+    }
+
+    /**
+     * Asks for a commit that lets a restore refuse each other copy of this key up to this step. Returns true if the target has that, or
+     * if it takes no whole index at present.
+     */
+    boolean requestProof(String key, long step) {
+        if (!isWhole()
+                || !problem.isEmpty()
+                || (!writer.hasUnwritten(key) && writer.coverage().step() >= step)) {
+            return true;
+        }
+        commitAtNanos = link.clock().nanoTime();
+        return false;
     }
 
     /** Whether a comparison must name the keys that are in order too. */

@@ -83,8 +83,13 @@ public record KeyCopy(
      *
      * @param origin of the copy. Empty if there is none that a mirror has written
      * @param isKept whether the file is deleted, and its copy stays
+     * @param hasList whether the key has a list of versions
      */
-    record Result(Optional<Origin> origin, long sentBytes, boolean isKept) {}
+    record Result(Optional<Origin> origin, long sentBytes, boolean isKept, boolean hasList) {
+        Result(Optional<Origin> origin, long sentBytes, boolean isKept) {
+            this(origin, sentBytes, isKept, false);
+        }
+    }
 
     /**
      * What one put or delete has done.
@@ -102,9 +107,14 @@ public record KeyCopy(
         History history = new History(key);
         Result result = run(key, history);
         if (result.origin.isEmpty() && history.isObsolete) {
+            announcer.announceDeletes(List.of(key));
             history.versions.deleteList(key);
         }
-        return new Result(result.origin, result.sentBytes + history.sentBytes, result.isKept);
+        return new Result(
+                result.origin,
+                result.sentBytes + history.sentBytes,
+                result.isKept,
+                history.hasList && !history.isObsolete);
     }
 
     private Result run(String key, History history) throws IOException {
@@ -162,6 +172,7 @@ public record KeyCopy(
     private final class History implements OlderVersions.Sender {
         private final String key;
         private final OlderVersions versions = new OlderVersions(site, names, guard, this);
+        private boolean hasList;
         private boolean isObsolete;
         private long sentBytes;
 
@@ -174,6 +185,7 @@ public record KeyCopy(
          */
         Optional<VersionStamp> send(Optional<FileSnapshot> file, Optional<Site.Entry> copy) throws IOException {
             OlderVersions.Result sent = versions.send(key);
+            hasList = sent.hasList();
             isObsolete = sent.isObsolete();
             sentBytes += sent.sentBytes();
             return file.map(FileSnapshot::info).map(info -> sent.stampOf(info, copy));

@@ -24,6 +24,7 @@ import io.keplerfs.follow.feed.ByteBudget;
 import io.keplerfs.follow.feed.Delivery;
 import io.keplerfs.follow.feed.DeliveryTurns;
 import io.keplerfs.follow.targets.KeyRefusedException;
+import io.keplerfs.follow.targets.TargetDownException;
 import io.keplerfs.follow.targets.TargetLink;
 import io.keplerfs.text.S3Notes;
 import io.keplerfs.values.VersionId;
@@ -36,9 +37,11 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
+import java.util.TreeSet;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -55,6 +58,11 @@ public final class MirrorDelivery implements Delivery {
 
     /** The feed is seldom further behind the writers. It asks the site about a key that is not remembered. */
     private static final int MOST_SENT_EARLY = 10_000;
+
+    /** The feed writes the index about each second. */
+    private static final Duration INDEXED_WITHIN = Duration.ofSeconds(20);
+
+    private static final Duration LOOK_AT_INDEX_EVERY = Duration.ofMillis(20);
 
     private static final Logger log = LoggerFactory.getLogger(MirrorDelivery.class);
 
@@ -114,6 +122,7 @@ public final class MirrorDelivery implements Delivery {
             Pacing pacing,
             DeliveryTurns turns,
             AtomicBoolean hasWriters,
+            UnansweredKeys unanswered,
             Set<String> unacknowledged) {}
 
     /** The delivery closes the site. */
@@ -150,6 +159,7 @@ public final class MirrorDelivery implements Delivery {
                         new Pacing(link.clock()),
                         new DeliveryTurns(link.clock()),
                         new AtomicBoolean(),
+                        new UnansweredKeys(link.clock()),
                         Collections.newSetFromMap(CacheBuilder.newBuilder()
                                 .maximumSize(MOST_SENT_EARLY)
                                 .<String, Boolean>build()
@@ -212,6 +222,10 @@ public final class MirrorDelivery implements Delivery {
         return Objects.requireNonNull(memory).hasWriters.get();
     }
 
+    private UnansweredKeys unanswered() {
+        return Objects.requireNonNull(memory).unanswered;
+    }
+
     private Set<String> unacknowledged() {
         return Objects.requireNonNull(memory).unacknowledged;
     }
@@ -231,7 +245,8 @@ public final class MirrorDelivery implements Delivery {
     }
 
     @Override
-    public boolean admitWriters() throws IOException {
+    public boolean admitWriters(List<String> ofFailed) throws IOException {
+        unacknowledged().addAll(ofFailed);
         if (!guard.coverage().isComplete()) {
             return false;
         }
@@ -248,7 +263,16 @@ public final class MirrorDelivery implements Delivery {
         if (hasWriters()) {
             guard.lastStep().ifPresent(step -> index().setLastKnownStep(step - 1));
         }
-        return Delivery.super.select(page, memo);
+        Set<String> due = new TreeSet<>(unanswered().takeDue());
+        page.changes().forEach(change -> due.remove(change.key()));
+        return new Selection(
+                Stream.concat(page.changes().stream(), due.stream().map(MirrorDelivery::presentStateOf))
+                        .toList(),
+                memo);
+    }
+
+    private static Change presentStateOf(String key) {
+        return new Change(key, VersionId.NONE, false, "", Optional.empty(), false);
     }
 
     @Override
@@ -323,10 +347,25 @@ public final class MirrorDelivery implements Delivery {
         unacknowledged().add(key);
         turns().ofKey(key, () -> {
             Sent earlier = sentEarly.remove(key);
-            Sent sent = send(new Change(key, VersionId.NONE, false, "", Optional.empty(), false));
+            Sent sent = send(presentStateOf(key));
             sentEarly.put(key, new Sent(sent.version, sent.line, sent.bytes + (earlier == null ? 0 : earlier.bytes)));
             return sent.bytes;
         });
+        Optional<Long> lateStep = unanswered().stepOf(key);
+        if (lateStep.isPresent()) {
+            awaitIndex(key, lateStep.get());
+        }
+    }
+
+    /** Without the index, a restore would take the result of a late request for a change that is newer than the acknowledged one. */
+    private void awaitIndex(String key, long lateStep) throws IOException {
+        long untilNanos = link.clock().after(INDEXED_WITHIN);
+        while (!index().requestProof(key, lateStep)) {
+            if (isClosed || link.clock().isDue(untilNanos)) {
+                throw new TargetDownException("the index of the backup does not have the change yet");
+            }
+            link.clock().pauseCall(LOOK_AT_INDEX_EVERY);
+        }
     }
 
     /** Follows one run of a {@link KeyCopy}. */
@@ -388,6 +427,11 @@ public final class MirrorDelivery implements Delivery {
         } catch (KeyRefusedException | RuntimeException refused) {
             noteRefusal(key);
             throw refused;
+        } catch (IOException brokenOff) {
+            if (hasWriters()) {
+                unanswered().add(key, guard.mark().step());
+            }
+            throw brokenOff;
         }
     }
 
@@ -401,7 +445,8 @@ public final class MirrorDelivery implements Delivery {
 
     private Optional<IndexLine> lineOf(String key, KeyCopy.Result result) throws KeplerException {
         if (result.origin().isEmpty()) {
-            return Optional.of(IndexLine.deleted(key)).filter(line -> options.deletes());
+            return Optional.of(result.hasList() ? IndexLine.onlyList(key) : IndexLine.deleted(key))
+                    .filter(line -> options.deletes());
         }
 
         Origin copy = result.origin().get();

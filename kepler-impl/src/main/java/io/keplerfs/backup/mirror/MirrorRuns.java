@@ -24,6 +24,7 @@ import java.util.ArrayList;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Predicate;
 
 /**
  * The marks that a source has given to one target. It is the file {@code claims/TARGET/BUCKET} of the system bucket, and outlasts the
@@ -32,6 +33,9 @@ import java.util.Optional;
  * <pre>
  * {"format":1,"salt":-42,"doubt":"","serial":3,"runs":[{"run":"00c0ffee00c0ffee","step":7}]}
  * </pre>
+ *
+ * <p>The format is 2 if the copies lie below {@code .kepler/buckets/}. 0.1.0-M8 would send them to a root. It cannot read that format, so
+ * its mirror stops before it writes.
  *
  * @param salt changes with each adoption, so that the nodes begin new runs
  * @param doubt why the source may have lost files that the target has. Empty if nothing says so. Only an adoption ends it
@@ -45,24 +49,30 @@ public record MirrorRuns(long salt, String doubt, long serial, List<MirrorMark> 
     static final MirrorRuns NONE = new MirrorRuns(0, "", 0, List.of());
 
     private static final int FORMAT = 1;
+    private static final int FORMAT_BELOW_ROOT = 2;
 
     private static final Codec<MirrorMark> MARK = Codec.object(json -> new MirrorMark(
             json.field("run", MirrorMark::run, Codec.TEXT), json.field("step", MirrorMark::step, Codec.LONG)));
 
-    private static final Codec<MirrorRuns> JSON = Codec.object(json -> {
-        json.format(FORMAT);
-        return new MirrorRuns(
-                json.field("salt", MirrorRuns::salt, Codec.LONG),
-                json.field("doubt", MirrorRuns::doubt, Codec.TEXT),
-                json.field("serial", MirrorRuns::serial, Codec.LONG),
-                json.field("runs", MirrorRuns::runs, MARK.list()));
-    });
+    private static final Codec<MirrorRuns> JSON = codecOf(FORMAT);
+    private static final Codec<MirrorRuns> JSON_BELOW_ROOT = codecOf(FORMAT_BELOW_ROOT);
 
     /** Only nodes that have lost their lease write at the same time. */
     private static final int ATTEMPTS = 5;
 
     public MirrorRuns {
         runs = List.copyOf(runs);
+    }
+
+    private static Codec<MirrorRuns> codecOf(int format) {
+        return Codec.object(json -> {
+            json.format(format);
+            return new MirrorRuns(
+                    json.field("salt", MirrorRuns::salt, Codec.LONG),
+                    json.field("doubt", MirrorRuns::doubt, Codec.TEXT),
+                    json.field("serial", MirrorRuns::serial, Codec.LONG),
+                    json.field("runs", MirrorRuns::runs, MARK.list()));
+        });
     }
 
     /** For a site that another bucket or cluster has written to. No mirror takes a step in each millisecond. */
@@ -117,7 +127,9 @@ public record MirrorRuns(long salt, String doubt, long serial, List<MirrorMark> 
 
     /** A text that this release cannot read is a reason for doubt. */
     static MirrorRuns parse(String text) {
-        return JSON.parse(text).orElseGet(() -> NONE.withDoubt("its record of what it has sent cannot be read"));
+        return JSON.parse(text)
+                .or(() -> JSON_BELOW_ROOT.parse(text))
+                .orElseGet(() -> NONE.withDoubt("its record of what it has sent cannot be read"));
     }
 
     /** Tells a lost record from one that a failing disk withholds for a moment. It outlives a delivery. Thread-safe. */
@@ -159,24 +171,24 @@ public record MirrorRuns(long salt, String doubt, long serial, List<MirrorMark> 
         }
 
         public MirrorRuns read() throws IOException {
-            return read(StoredContent.find(system, key));
+            return parse(textOf(StoredContent.find(system, key)));
         }
 
-        private MirrorRuns read(Optional<FileSnapshot> file) throws IOException {
+        private String textOf(Optional<FileSnapshot> file) throws IOException {
             if (file.isEmpty()) {
-                return NONE;
+                return NONE.toJson();
             }
             try (InputStream bytes = file.get().stream()) {
                 String text = new String(bytes.readAllBytes(), UTF_8);
                 outage.ifPresent(Outage::end);
-                return parse(text);
+                return text;
             } catch (CorruptFileException unreadable) {
                 if (outage.isPresent() && outage.get().mayPass()) {
                     throw new TargetDownException(
                             "the mirror waits for its record of what it has sent: " + unreadable.getMessage(),
                             unreadable);
                 }
-                return parse("");
+                return "";
             }
         }
 
@@ -185,20 +197,37 @@ public record MirrorRuns(long salt, String doubt, long serial, List<MirrorMark> 
             MirrorRuns apply(MirrorRuns present) throws IOException;
         }
 
+        /** Chooses the format. Call it before the mirror gets its rule. */
+        public void setPlace(boolean isAtRoot) throws IOException {
+            if (isBelowRoot(textOf(StoredContent.find(system, key))) == isAtRoot) {
+                change(same -> same, text -> !isAtRoot);
+            }
+        }
+
+        private static boolean isBelowRoot(String text) {
+            return JSON_BELOW_ROOT.parse(text).isPresent();
+        }
+
         public MirrorRuns change(Step step) throws IOException {
+            return change(step, Stored::isBelowRoot);
+        }
+
+        private MirrorRuns change(Step step, Predicate<String> isBelowRoot) throws IOException {
             try {
-                return Retry.atOnce(ATTEMPTS, PreconditionFailedException.class).call(() -> changeOnce(step));
+                return Retry.atOnce(ATTEMPTS, PreconditionFailedException.class)
+                        .call(() -> changeOnce(step, isBelowRoot));
             } catch (PreconditionFailedException otherWriter) {
                 throw new UnavailableException("other nodes keep writing " + key, otherWriter);
             }
         }
 
-        private MirrorRuns changeOnce(Step step) throws IOException {
+        private MirrorRuns changeOnce(Step step, Predicate<String> isBelowRoot) throws IOException {
             Optional<FileSnapshot> file = StoredContent.find(system, key);
-            MirrorRuns next = step.apply(read(file));
+            String text = textOf(file);
+            MirrorRuns next = step.apply(parse(text));
             PutOptions options =
                     file.map(seen -> PutOptions.ifMatch(seen.info().etag())).orElse(PutOptions.ifAbsent());
-            system.put(key, next.toJson().getBytes(UTF_8), options);
+            system.put(key, (isBelowRoot.test(text) ? JSON_BELOW_ROOT : JSON).bytes(next), options);
             return next;
         }
     }

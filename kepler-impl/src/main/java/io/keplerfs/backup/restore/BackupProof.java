@@ -177,13 +177,32 @@ public final class BackupProof implements AutoCloseable {
         }
     }
 
+    /** Takes a key out of {@link #eachUnseenList}. */
+    void seeList(String key) throws IOException {
+        if (index.isPresent()
+                && index.get().find(key).filter(IndexLine::hasOnlyList).isPresent()) {
+            see(key);
+        }
+    }
+
+    /** Tells each deleted file of the index that has a list of versions, unless {@link #seeList} was called for it. */
+    void eachUnseenList(IndexTable.Listener listener) throws IOException {
+        if (index.isPresent()) {
+            index.get().eachUnticked(line -> {
+                if (line.hasOnlyList() && UserFiles.includes(line.key(), 1)) {
+                    listener.accept(line);
+                }
+            });
+        }
+    }
+
     /** What speaks against a copy that a mirror has written. Empty if it is the one that the index names, or a later one. */
     Optional<MirrorCopy.Finding> doubt(String key, Origin copy) throws IOException {
         if (index.isEmpty()) {
             return Optional.empty();
         }
         Coverage coverage = index.get().coverage();
-        Optional<IndexLine> line = index.get().find(key);
+        Optional<IndexLine> line = index.get().find(key).filter(found -> !found.hasOnlyList());
         if (line.isEmpty()) {
             return coverage.keepsDeleted() || copy.mark().step() > coverage.step()
                     ? Optional.empty()

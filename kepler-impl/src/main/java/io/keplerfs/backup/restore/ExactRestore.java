@@ -122,7 +122,9 @@ final class ExactRestore {
     void run() throws IOException {
         Site.forEach(
                 next -> walk.insist(() -> site.listBelow(VersionList.LISTS, false, next)),
-                list -> walk.submit(list.key(), new ListJob(list), false));
+                list -> walk.submit(list.key(), new ListJob(list.key(), list.sizeBytes(), Optional.empty()), false));
+        walk.awaitIdle();
+        proof.eachUnseenList(line -> restoreUnlistedList(line.key()));
         walk.awaitIdle();
         walk.eachCopy(site, this::jobOf);
         walk.awaitIdle();
@@ -135,6 +137,14 @@ final class ExactRestore {
                         : restoreCurrent(key, new Site.Opened(copy, site.open(copy))));
         walk.awaitIdle();
         hideGivenUp();
+    }
+
+    /** A listing may pass over an object that is there. A list that has failed before its key was known is reported already. */
+    private void restoreUnlistedList(String key) {
+        String name = VersionList.nameOf(key);
+        if (!failedLists.contains(name)) {
+            walk.submit(name, new ListJob(name, Long.MAX_VALUE, Optional.of(key)), false);
+        }
     }
 
     /** The keys that the mirror must send to bring the index up to date. Empty if they are too many. */
@@ -168,11 +178,14 @@ final class ExactRestore {
 
     /** Restores all of one key but its current copy. */
     private final class ListJob implements FileWalk.Job {
-        private final Site.Listed listed;
-        private Optional<String> key = Optional.empty();
+        private final String name;
+        private final long sizeBytes;
+        private Optional<String> key;
 
-        ListJob(Site.Listed listed) {
-            this.listed = listed;
+        ListJob(String name, long sizeBytes, Optional<String> key) {
+            this.name = name;
+            this.sizeBytes = sizeBytes;
+            this.key = key;
         }
 
         @Override
@@ -183,22 +196,26 @@ final class ExactRestore {
         @Override
         public void failed() {
             if (!isGivenUp()) {
-                failedLists.add(listed.key());
+                failedLists.add(name);
             }
         }
 
         private boolean isGivenUp() {
-            return terms.givenUp().contains(listed.key())
+            return terms.givenUp().contains(name)
                     || key.filter(terms.givenUp()::contains).isPresent();
         }
 
         @Override
         public Optional<Finding> run() throws IOException {
-            Site.Opened opened = open(listed.key(), listed.sizeBytes())
-                    .orElseThrow(() -> new CorruptFileException(
-                            "the target has listed the versions of a file, and then did not have them"));
+            if (key.isPresent() && terms.givenUp().contains(name)) {
+                return Optional.empty();
+            }
+            Site.Opened opened = open(name, sizeBytes)
+                    .orElseThrow(
+                            () -> new CorruptFileException("the target no longer has the list of its older versions"));
             VersionList list = VersionList.read(opened.entry(), opened.content());
             key = Optional.of(list.key());
+            proof.seeList(list.key());
             if (UserFiles.includes(list.key(), 1)) {
                 restoreList(list, isGivenUp());
             }

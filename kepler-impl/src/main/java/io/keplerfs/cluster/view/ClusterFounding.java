@@ -250,9 +250,13 @@ public final class ClusterFounding implements ClusterEntry {
                 .filter(seed -> seed.node().filter(nonOwnersMet::contains).isEmpty())
                 .filter(seed -> seed.node().isPresent() || !isOutdated(seed))
                 .toList();
+        Optional<String> restore = vote.others().stream()
+                .sorted()
+                .flatMap(node -> views.releases().restoreOf(node).stream())
+                .findFirst();
         Optional<String> veto = rules.registry().flatMap(Registry::veto);
         if (veto.isPresent()) {
-            abstain(veto.get());
+            abstain(restore.orElse(veto.get()));
             return;
         }
         if (rules.seeds().isEmpty()
@@ -263,7 +267,8 @@ public final class ClusterFounding implements ClusterEntry {
             }
             return;
         }
-        boolean mayFound = rules.seeds().isEmpty() || seeds.stream().anyMatch(this::isSelf);
+        boolean mayFound =
+                restore.isEmpty() && (rules.seeds().isEmpty() || seeds.stream().anyMatch(this::isSelf));
         if (vote.revise(mayFound)) {
             cardChanged.run();
         }
@@ -273,6 +278,8 @@ public final class ClusterFounding implements ClusterEntry {
         boolean awaitsOwner = rules.registry().isPresent() && rules.expectedNodes() == 1 && !silent.isEmpty();
         if (!refusing.isEmpty()) {
             progress = refusal(refusing);
+        } else if (restore.isPresent()) {
+            progress = restore.get();
         } else if (awaitsOwner) {
             progress = "waiting for " + silent + ", which may have the data, until it answers or its entry expires";
         } else {
@@ -464,7 +471,8 @@ public final class ClusterFounding implements ClusterEntry {
                     stayOut(older.get());
                 } else if (release == null || release.isEmpty()) {
                     unansweredNanos = OptionalLong.of(loop.nanoTime());
-                } else if (wouldJoin(theirId, other, theirs)) {
+                } else if (wouldJoin(theirId, other, theirs)
+                        && views.releases().restoreOf(other.id()).isEmpty()) {
                     join(theirId, other, theirs);
                 }
             });

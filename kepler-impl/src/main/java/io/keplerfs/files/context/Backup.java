@@ -8,6 +8,11 @@ import java.util.concurrent.CompletableFuture;
  * {@link UnavailableException} that says why, at the latest when the call has no time left. Thread-safe, and never blocks.
  */
 public interface Backup {
+    /** False if a write that begins now certainly need not wait. */
+    default boolean mayBeNeeded() {
+        return true;
+    }
+
     /** Whether the backup is meant to have the files of this bucket. */
     boolean covers(String bucket);
 

@@ -50,7 +50,9 @@ public final class CallGate {
     }
 
     <T> AsyncCalls.Stages<T> write(AsyncCalls.Stages<T> work) {
-        return read(call -> backup.isEmpty() || call.demand.saves() == Demand.Saves.NOTHING || call.demand.isLocal()
+        return read(call -> backup.filter(Backup::mayBeNeeded).isEmpty()
+                        || call.demand.saves() == Demand.Saves.NOTHING
+                        || call.demand.isLocal()
                 ? work.start(call)
                 : call.savedBy(backup.get()).run(work));
     }

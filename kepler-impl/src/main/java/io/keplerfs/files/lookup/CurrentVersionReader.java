@@ -3,6 +3,8 @@ package io.keplerfs.files.lookup;
 import io.keplerfs.Consistency;
 import io.keplerfs.UnavailableException;
 import io.keplerfs.cluster.register.Registers;
+import io.keplerfs.cluster.register.value.ChangeFunction;
+import io.keplerfs.cluster.register.value.ChangeResult;
 import io.keplerfs.cluster.register.value.ReadResult;
 import io.keplerfs.cluster.register.value.RegisterValue;
 import io.keplerfs.cluster.view.Views;
@@ -78,12 +80,23 @@ public record CurrentVersionReader(
 
     /**
      * The highest fencing token of a register that has this value. An unconditional put leaves the token out of its value, and the owners
-     * remember it beside that. They would tell it only with a promise, which disturbs writers. So only this node is asked.
+     * remember it beside that. They would tell it only with a promise, which disturbs writers. So only a node that is no owner asks for one.
      */
-    public CompletableFuture<OptionalLong> token(RegisterKey key, RegisterValue value) {
+    public CompletableFuture<OptionalLong> token(RegisterKey key, RegisterValue value, NodeId self, Duration timeout) {
         OptionalLong own = Manifest.tokenOf(value);
-        if (value.overwrittenAt() == 0 || !views.ownsData()) {
+        if (value.overwrittenAt() == 0) {
             return CompletableFuture.completedFuture(own);
+        } else if (!views.ownersOf(key).owners().contains(self)) {
+            ChangeFunction onlyLook = current -> new ChangeFunction.Refuse("it only asks for the token");
+            return registers
+                    .newVersion()
+                    .thenCompose(
+                            id -> registers.change(key, id, /* isRetry= */ false, onlyLook, /* all= */ false, timeout))
+                    .thenCompose(result -> result instanceof ChangeResult.Refused looked
+                            ? CompletableFuture.completedFuture(Manifest.tokenOf(
+                                    value.fenced(looked.current().fence())))
+                            : CompletableFuture.failedFuture(new UnavailableException("the owners of "
+                                    + ManifestCommitter.name(key) + " have not told its fencing token")));
         }
         return disk.read(tables ->
                         RegisterValue.withHistory(tables.register(key)).fence())

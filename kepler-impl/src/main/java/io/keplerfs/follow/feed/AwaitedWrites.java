@@ -17,8 +17,6 @@ import org.jspecify.annotations.Nullable;
  * holds the lease of that target. So one node sends all copies, and it can keep those of one key in their order. Thread-safe.
  */
 public final class AwaitedWrites {
-    /** Ends the name in the lease. A holder without it is of an earlier release, and serves no writers. */
-    private static final String SERVES_WRITERS = " (serves writers)";
 
     /** What has become of a request. The order is that of the wire. */
     public enum Status {
@@ -78,11 +76,6 @@ public final class AwaitedWrites {
     /** For a target that is no backup of temporary disks. */
     public AwaitedWrites() {
         this(false, Optional::empty);
-    }
-
-    /** The name under which the node with this label holds the lease. */
-    public static String holderName(String label) {
-        return label + SERVES_WRITERS;
     }
 
     /** Call it with the lease, before the first follower is made. */

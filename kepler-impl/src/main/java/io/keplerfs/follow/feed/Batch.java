@@ -44,7 +44,7 @@ final class Batch {
                     .map(change -> new Attempt(delivery, permit, change, failure))
                     .toList();
             crew.runAll(List.copyOf(attempts));
-            record(attempts, state, failed);
+            record(attempts, delivery, state, failed);
             if (!left.isEmpty()) {
                 throw Objects.requireNonNullElseGet(failure.get(), () -> new IOException("a delivery has not ended"));
             }
@@ -53,7 +53,7 @@ final class Batch {
     }
 
     /** A change that has failed goes last, so that it does not keep the others from their turn. */
-    private void record(List<Attempt> attempts, FollowerState state, FailedChanges failed) {
+    private void record(List<Attempt> attempts, Delivery delivery, FollowerState state, FailedChanges failed) {
         List<Change> skipped = new ArrayList<>();
         List<Change> again = new ArrayList<>();
         for (Attempt attempt : attempts) {
@@ -63,7 +63,8 @@ final class Batch {
                     state.changes++;
                     state.bytes += attempt.bytes;
                 }
-                case REFUSED -> failed.add(attempt.change, attempt.reason);
+                case REFUSED ->
+                    failed.add(attempt.change, attempt.reason, !delivery.mayLackAcknowledged(attempt.change.key()));
                 case FAILED -> again.add(attempt.change);
                 case SKIPPED -> skipped.add(attempt.change);
             }

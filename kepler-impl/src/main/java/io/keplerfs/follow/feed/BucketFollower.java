@@ -402,7 +402,7 @@ public final class BucketFollower implements AutoCloseable {
             permit.require();
             open.afterChanges(
                     state.complete.isPresent(),
-                    failed.changes().stream().map(Change::key).anyMatch(open::mayLackAcknowledged));
+                    failed.size() > failed.unacknowledgedKeys().size());
             if (deliveredResumes > state.caughtUp) {
                 state.caughtUp = deliveredResumes;
                 saveSoon();
@@ -413,7 +413,7 @@ public final class BucketFollower implements AutoCloseable {
         private void admitWriters(Delivery open, BucketInfo source) throws IOException {
             if (!awaited.needsSender()) {
                 return;
-            } else if (!open.admitWriters()) {
+            } else if (!open.admitWriters(failed.unacknowledgedKeys())) {
                 awaited.close(new Answer(Status.WAITING, "the mirror has not ended its first pass"));
                 return;
             }

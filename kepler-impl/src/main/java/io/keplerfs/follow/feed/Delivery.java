@@ -138,8 +138,12 @@ public interface Delivery extends AutoCloseable {
      */
     long deliver(Change change) throws IOException;
 
-    /** Prepares for {@link #deliverNow}. Returns false while a restore would not accept the target as whole. */
-    default boolean admitWriters() throws IOException {
+    /**
+     * Prepares for {@link #deliverNow}. Returns false while a restore would not accept the target as whole.
+     *
+     * @param unacknowledged the failed keys whose writers have got a failure, also from an earlier holder of the lease
+     */
+    default boolean admitWriters(List<String> unacknowledged) throws IOException {
         return false;
     }
 

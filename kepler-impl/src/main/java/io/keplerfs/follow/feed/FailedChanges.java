@@ -15,7 +15,7 @@ import java.util.TreeMap;
  * The changes that a target has refused, the newest of each key. Used by one thread at a time.
  *
  * <pre>
- * {"format":1,"failed":[{"key":"a.jpg","version":"0195...","deleted":false,"reason":"..."}]}
+ * {"format":1,"failed":[{"key":"a.jpg","version":"0195...","deleted":false,"reason":"...","unacknowledged":true}]}
  * </pre>
  */
 public final class FailedChanges {
@@ -25,7 +25,8 @@ public final class FailedChanges {
     private static final int MAX_REASON_LENGTH = 300;
     private static final int FORMAT = 1;
 
-    private record Refusal(Change change, String reason) {}
+    /** @param isUnacknowledged whether each writer of a refused state has got a failure */
+    private record Refusal(Change change, String reason, boolean isUnacknowledged) {}
 
     private static final Codec<Refusal> REFUSAL = Codec.object(json -> new Refusal(
             new Change(
@@ -35,17 +36,20 @@ public final class FailedChanges {
                     "",
                     Optional.empty(),
                     false),
-            json.field("reason", Refusal::reason, Codec.TEXT)));
+            json.field("reason", Refusal::reason, Codec.TEXT),
+            json.fieldUnless(false, "unacknowledged", Refusal::isUnacknowledged, Codec.BOOLEAN)));
 
     private static final Codec<List<Refusal>> JSON = REFUSAL.listIn(FORMAT, "failed");
 
     private final Map<String, Refusal> byKey = new TreeMap<>();
     private boolean isStored = true;
 
-    void add(Change change, String reason) {
+    void add(Change change, String reason, boolean isUnacknowledged) {
+        Refusal earlier = byKey.get(change.key());
         Refusal refusal = new Refusal(
                 new Change(change.key(), change.version(), change.deleted(), "", Optional.empty(), false),
-                Excerpt.of(reason, MAX_REASON_LENGTH));
+                Excerpt.of(reason, MAX_REASON_LENGTH),
+                isUnacknowledged && (earlier == null || earlier.isUnacknowledged));
         isStored &= refusal.equals(byKey.put(change.key(), refusal));
     }
 
@@ -59,6 +63,14 @@ public final class FailedChanges {
 
     List<Change> changes() {
         return byKey.values().stream().map(Refusal::change).toList();
+    }
+
+    /** The keys of which the target lacks no acknowledged state. */
+    List<String> unacknowledgedKeys() {
+        return byKey.values().stream()
+                .filter(Refusal::isUnacknowledged)
+                .map(refusal -> refusal.change.key())
+                .toList();
     }
 
     public List<FailedKey> keys() {
@@ -84,7 +96,7 @@ public final class FailedChanges {
     public static Optional<FailedChanges> fromBytes(byte[] content) {
         return JSON.parse(new String(content, UTF_8)).map(refusals -> {
             FailedChanges read = new FailedChanges();
-            refusals.forEach(refusal -> read.add(refusal.change, refusal.reason));
+            refusals.forEach(refusal -> read.add(refusal.change, refusal.reason, refusal.isUnacknowledged));
             read.markStored();
             return read;
         });

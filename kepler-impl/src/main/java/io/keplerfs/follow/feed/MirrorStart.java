@@ -32,7 +32,8 @@ public record MirrorStart(String cursor, String note, Set<String> dueKeys) {
         FailedChanges due = new FailedChanges();
         dueKeys.forEach(key -> due.add(
                 new Change(key, VersionId.NONE, false, "", Optional.empty(), false),
-                "the index of the backup does not have it yet"));
+                "the index of the backup does not have it yet",
+                /* isUnacknowledged= */ false));
         FollowerState state = FollowerState.ofRestore(source);
         state.cursor = Optional.of(cursor);
         state.complete = BucketFollower.completeMillis(source.name(), cursor);

@@ -43,6 +43,7 @@ final class BackupSender {
     private final SenderRpc senders;
     private final KeplerCluster files;
     private final Supplier<List<MemberInfo>> members;
+    private final ClusterFacts facts;
     private final String target;
 
     @GuardedBy("this")
@@ -54,12 +55,14 @@ final class BackupSender {
             SenderRpc senders,
             KeplerCluster files,
             Supplier<List<MemberInfo>> members,
+            ClusterFacts facts,
             String target) {
         this.loop = loop;
         this.rpc = rpc;
         this.senders = senders;
         this.files = files;
         this.members = members;
+        this.facts = facts;
         this.target = target;
     }
 
@@ -151,7 +154,6 @@ final class BackupSender {
                 .thenApply(isEarlier -> new Found(Objects.requireNonNull(holder.get()), isEarlier, loop.nanoTime()));
     }
 
-    /** Such a node holds the lease under its bare label. */
     private CompletableFuture<Boolean> isHeldByEarlierRelease(List<MemberInfo> others) {
         return files.bucket(SystemBucket.NAME)
                 .findAsync(SystemBucket.lease(target))
@@ -159,8 +161,8 @@ final class BackupSender {
                 .thenApply(file -> file.map(FileInfo::metadata)
                         .filter(lease -> lease.containsKey("lease-holder"))
                         .filter(lease -> others.stream()
-                                .map(MemberInfo::label)
-                                .anyMatch(label -> label.equals(lease.get("lease-owner"))))
+                                .anyMatch(member -> member.label().equals(lease.get("lease-owner"))
+                                        && facts.runsLastRelease(member.id())))
                         .isPresent());
     }
 }

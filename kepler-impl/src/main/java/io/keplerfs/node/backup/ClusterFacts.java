@@ -73,8 +73,16 @@ abstract class ClusterFacts implements OwnCluster {
 
     @Override
     public boolean runsLastRelease() {
-        return suspectsOfLastRelease().stream()
-                .anyMatch(id -> views.releases().of(id).isPresent());
+        return suspectsOfLastRelease().stream().anyMatch(this::hasToldRelease);
+    }
+
+    /** Whether this running member is known to have the last release. */
+    boolean runsLastRelease(NodeId member) {
+        return mayRunLastRelease() && suspectsOfLastRelease().contains(member) && hasToldRelease(member);
+    }
+
+    private boolean hasToldRelease(NodeId member) {
+        return views.releases().of(member).isPresent();
     }
 
     /** It asks those members again, because one may have come back with this release. */

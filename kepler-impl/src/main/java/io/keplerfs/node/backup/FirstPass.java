@@ -4,10 +4,14 @@ import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import io.keplerfs.BucketInfo;
 import io.keplerfs.KeplerCluster;
+import io.keplerfs.NotFoundException;
 import io.keplerfs.admin.FollowerStatus;
+import io.keplerfs.backup.MirrorAdmin;
 import io.keplerfs.base.async.Futures;
 import io.keplerfs.base.async.Loop;
+import io.keplerfs.cluster.view.Releases;
 import io.keplerfs.follow.feed.AwaitedWrites.Status;
+import io.keplerfs.work.Backoff;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -15,21 +19,22 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentSkipListSet;
 import java.util.function.BooleanSupplier;
-import java.util.function.Supplier;
 
 /**
- * Keeps a new instance with a temporary disk unready until the backup has had every file once. So a rollout from lasting disks discards
- * none of them before. A later outage of the target holds up no rollout. Thread-safe.
+ * Keeps a new instance with a temporary disk unready until the mirrors have ended their first passes. While an owner with a lasting disk
+ * runs, the target must also have refused no file. So a rollout discards no lasting disk before the backup is whole. Later outages and
+ * refusals hold up no rollout. Thread-safe.
  */
 final class FirstPass {
-    private static final Duration LOOK_EVERY = Duration.ofMillis(250);
+    private static final Backoff LOOKS = new Backoff(Duration.ofMillis(250), Duration.ofSeconds(2));
     private static final int MOST_NAMED = 10;
 
     private final Loop loop;
     private final BackupSender sender;
     private final KeplerCluster files;
     private final NodeBackup backup;
-    private final Supplier<CompletableFuture<List<FollowerStatus>>> followers;
+    private final MirrorAdmin mirrors;
+    private final Releases releases;
 
     private volatile Optional<String> obstacle =
             Optional.of("this node has yet to learn whether the backup has every file");
@@ -39,12 +44,14 @@ final class FirstPass {
             BackupSender sender,
             KeplerCluster files,
             NodeBackup backup,
-            Supplier<CompletableFuture<List<FollowerStatus>>> followers) {
+            MirrorAdmin mirrors,
+            Releases releases) {
         this.loop = loop;
         this.sender = sender;
         this.files = files;
         this.backup = backup;
-        this.followers = followers;
+        this.mirrors = mirrors;
+        this.releases = releases;
     }
 
     /** Empty for good once the passes have ended. */
@@ -55,28 +62,37 @@ final class FirstPass {
     /** @param isRestoring whether the buckets may still be missing */
     void start(BooleanSupplier isRestoring) {
         if (isRestoring.getAsBoolean()) {
-            loop.schedule(LOOK_EVERY, () -> start(isRestoring));
-            return;
+            loop.schedule(LOOKS.first(), () -> start(isRestoring));
+        } else {
+            look(List.of(), 1);
         }
-
-        loop.when(unfinished(), (buckets, unknown) -> {
-            if (buckets != null) {
-                obstacle = Optional.of(buckets).filter(some -> !some.isEmpty()).map(this::describe);
-            }
-            if (obstacle.isPresent()) {
-                loop.schedule(LOOK_EVERY, () -> start(isRestoring));
-            }
-        });
     }
 
-    private String describe(Set<String> buckets) {
+    /** While the first of the buckets that were left is unfinished, the others need no look. */
+    private void look(List<String> left, int round) {
+        CompletableFuture<Boolean> mayHaveEnded = left.isEmpty() ? completedFuture(true) : isFinished(left.get(0));
+        loop.when(
+                mayHaveEnded.thenCompose(looksAtAll -> looksAtAll ? unfinished() : completedFuture(left)),
+                (buckets, unknown) -> {
+                    if (buckets != null) {
+                        obstacle = Optional.of(buckets)
+                                .filter(some -> !some.isEmpty())
+                                .map(this::describe);
+                    }
+                    if (obstacle.isPresent()) {
+                        loop.schedule(LOOKS.after(round), () -> look(buckets == null ? left : buckets, round + 1));
+                    }
+                });
+    }
+
+    private String describe(List<String> buckets) {
         return "the disks are temporary, and the backup at target '" + sender.target()
                 + "' has not ended its first pass over the buckets "
                 + buckets.stream().limit(MOST_NAMED).toList()
                 + ", or has refused files of them. 'kepler mirror list' shows both";
     }
 
-    private CompletableFuture<Set<String>> unfinished() {
+    private CompletableFuture<List<String>> unfinished() {
         Set<String> left = new ConcurrentSkipListSet<>();
         return files.bucketsAsync()
                 .thenCompose(all -> Futures.all(
@@ -84,28 +100,25 @@ final class FirstPass {
                                 .map(BucketInfo::name)
                                 .filter(backup.plan()::covers)
                                 .toList(),
-                        bucket -> needsNoPass(bucket).thenApply(isDone -> isDone || left.add(bucket))))
-                .thenCompose(asked -> followers.get())
-                .thenApply(mirrors -> {
-                    for (FollowerStatus mirror : mirrors) {
-                        if (!mirror.target().equals(sender.target())
-                                || !backup.plan().covers(mirror.bucket())) {
-                            continue;
-                        }
-                        if (mirror.failedKeys() > 0) {
-                            left.add(mirror.bucket());
-                        } else if (mirror.lag().isPresent()) {
-                            left.remove(mirror.bucket());
-                        }
-                    }
-                    return left;
-                });
+                        bucket -> isFinished(bucket).thenApply(isDone -> isDone || left.add(bucket))))
+                .thenApply(asked -> List.copyOf(left));
+    }
+
+    private CompletableFuture<Boolean> isFinished(String bucket) {
+        return mirrors.find(bucket, sender.target()).thenCompose(mirror -> {
+            CompletableFuture<Boolean> hasPassed =
+                    mirror.flatMap(FollowerStatus::lag).isPresent() ? completedFuture(true) : needsNoPass(bucket);
+            return mirror.filter(known -> known.failedKeys() > 0).isPresent()
+                    ? hasPassed.thenCombine(releases.allOwnersNeedBackup(), Boolean::logicalAnd)
+                    : hasPassed;
+        });
     }
 
     private CompletableFuture<Boolean> needsNoPass(String bucket) {
         return backup.keeper()
                 .isPostponed(files, bucket)
-                .thenCompose(isPostponed -> isPostponed ? completedFuture(true) : takesWrites(bucket));
+                .thenCompose(isPostponed -> isPostponed ? completedFuture(true) : takesWrites(bucket))
+                .thenCompose(isDone -> isDone ? completedFuture(true) : isDeleted(bucket));
     }
 
     /** A restored backup is whole while its mirror still checks each file. */
@@ -113,5 +126,11 @@ final class FirstPass {
         return sender.ask(sender.probeOf(bucket))
                 .thenApply(answer ->
                         answer.filter(reply -> reply.status() == Status.DONE).isPresent());
+    }
+
+    private CompletableFuture<Boolean> isDeleted(String bucket) {
+        return files.bucketInfoAsync(bucket)
+                .thenApply(found -> false)
+                .exceptionallyCompose(Futures.fallback(NotFoundException.class, true));
     }
 }

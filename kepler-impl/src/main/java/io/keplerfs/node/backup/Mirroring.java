@@ -4,8 +4,12 @@ import com.google.common.collect.Maps;
 import io.keplerfs.NodeHealth;
 import io.keplerfs.backup.cluster.BackupKeeper;
 import io.keplerfs.base.async.Loop;
+import io.keplerfs.cluster.view.Views;
+import io.keplerfs.cluster.view.release.BackupDuty;
 import io.keplerfs.files.EmbeddedCluster;
 import io.keplerfs.files.context.ApplicationCalls;
+import io.keplerfs.files.context.Backup;
+import io.keplerfs.files.context.CallGate;
 import io.keplerfs.files.context.NodeContext;
 import io.keplerfs.follow.feed.AwaitedWrites;
 import io.keplerfs.follow.feed.AwaitedWrites.Answer;
@@ -33,6 +37,7 @@ public final class Mirroring {
     private final MirrorHealth mirrors;
     private final Map<String, AwaitedWrites> awaited;
     private final Optional<FirstPass> firstPass;
+    private final Optional<CallGate> gate;
 
     /**
      * Must be called before any message can arrive.
@@ -54,8 +59,6 @@ public final class Mirroring {
         this.backup = backup;
         this.mirrors = new MirrorHealth(loop, targets.adminOf(files, loop)::listAsync);
 
-        Optional<Target> lasting = backup.filter(own -> hasTemporaryDisks)
-                .flatMap(own -> own.plan().backup());
         this.awaited = Maps.toMap(
                 targets.byName().keySet(),
                 name -> backup.filter(
@@ -63,15 +66,30 @@ public final class Mirroring {
                         .map(own -> new AwaitedWrites(hasTemporaryDisks, () -> obstacleToWriters(own.keeper())))
                         .orElseGet(AwaitedWrites::new));
         SenderRpc senders = new SenderRpc(loop, node.rpc(), node.views()::clusterId, awaited);
-        this.firstPass = lasting.map(target -> saveWrites(
-                backup.orElseThrow(),
-                new BackupSender(loop, node.rpc(), senders, files, members, target.name()),
-                files));
+        Views views = node.views();
+        Optional<BackupSender> sender = backup.flatMap(own -> own.plan()
+                .backup()
+                .map(target ->
+                        new BackupSender(loop, node.rpc(), senders, files, members, own.facts(), target.name())));
+        Optional<Backup> wait = sender.map(known -> new BackupWait(loop, known, files, backup.orElseThrow()));
+        this.firstPass = sender.filter(any -> hasTemporaryDisks)
+                .map(known -> new FirstPass(
+                        loop, known, files, backup.orElseThrow(), targets.adminOf(files, loop), views.releases()));
+        this.gate = backup.map(NodeBackup::gate)
+                .or(() -> views.ownsData() ? Optional.empty() : Optional.of(new CallGate(Optional.empty())));
+        if (firstPass.isPresent()) {
+            gate.orElseThrow().saveWritesTo(wait.orElseThrow());
+        } else if (!views.ownsData()) {
+            gate.orElseThrow().saveWritesTo(new BackupOfOwners(views, wait));
+        }
+        views.releases().announce(() -> dutyOf(views), backup.isPresent());
     }
 
-    private FirstPass saveWrites(NodeBackup own, BackupSender sender, EmbeddedCluster files) {
-        own.gate().saveWritesTo(new BackupWait(loop, sender, files, own));
-        return new FirstPass(loop, sender, files, own, targets.adminOf(files, loop)::listAsync);
+    private BackupDuty dutyOf(Views views) {
+        BackupDuty.Writes ofOwner = savesWrites() ? BackupDuty.Writes.NEED_BACKUP : BackupDuty.Writes.NEED_DISKS;
+        return new BackupDuty(
+                backup.filter(NodeBackup::awaitsRestore).isPresent(),
+                views.ownsData() ? ofOwner : BackupDuty.Writes.UNTOLD);
     }
 
     private static Optional<Answer> obstacleToWriters(BackupKeeper keeper) {
@@ -113,7 +131,7 @@ public final class Mirroring {
 
     /** Keeps the calls to these files out for as long as a restore may be due. */
     public EmbeddedCluster behindGate(EmbeddedCluster files) {
-        return backup.map(own -> files.behind(own.gate())).orElse(files);
+        return gate.map(files::behind).orElse(files);
     }
 
     /**
@@ -124,7 +142,7 @@ public final class Mirroring {
     public CompletableFuture<NodeHealth> addTo(NodeHealth own, boolean withCauses) {
         // Without a majority, health would only advise to bring the other outdated disks back.
         Optional<String> outdated =
-                backup.flatMap(NodeBackup::reasonToRefuseCalls).filter(why -> own.live());
+                backup.flatMap(known -> known.keeper().successor()).filter(why -> own.live());
         if (outdated.isPresent()) {
             return CompletableFuture.completedFuture(
                     new NodeHealth(true, false, own.writableShare(), own.redundant(), outdated.get(), ""));

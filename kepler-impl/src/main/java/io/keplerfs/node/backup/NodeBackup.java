@@ -59,16 +59,13 @@ public final class NodeBackup {
     private final CallGate gate;
     private final Optional<String> servedTarget;
     private volatile Optional<RestoreRecord> restore = Optional.empty();
-    private final OwnCluster facts;
+    private final ClusterFacts facts;
     private final BackupKeeper keeper;
     private volatile Predecessors predecessors = Predecessors.UNKNOWN;
     private volatile boolean hasOrderToAdopt;
 
     /** Whether no restore is due. */
     private volatile boolean isSetUp;
-
-    @GuardedBy("this")
-    private Optional<String> refusal = Optional.empty();
 
     @GuardedBy("this")
     private Stay stay;
@@ -102,11 +99,8 @@ public final class NodeBackup {
             }
 
             @Override
-            public void refuseCalls(Optional<String> reason) {
-                synchronized (NodeBackup.this) {
-                    refusal = reason;
-                    setGate();
-                }
+            public void successorChanged() {
+                setGate();
             }
 
             @Override
@@ -156,9 +150,13 @@ public final class NodeBackup {
         return gate.obstacle().isPresent();
     }
 
-    /** Says that a later cluster has adopted the backup of this one. */
-    synchronized Optional<String> reasonToRefuseCalls() {
-        return refusal;
+    /** Whether a restore runs or may be due. */
+    boolean awaitsRestore() {
+        return !isSetUp;
+    }
+
+    ClusterFacts facts() {
+        return facts;
     }
 
     /** Empty if the node only restores. */
@@ -264,7 +262,7 @@ public final class NodeBackup {
 
     private synchronized void setGate() {
         if (isSetUp) {
-            refusal.ifPresentOrElse(gate::close, gate::open);
+            keeper.successor().ifPresentOrElse(gate::close, gate::open);
         }
     }
 

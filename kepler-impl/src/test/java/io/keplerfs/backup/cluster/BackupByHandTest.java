@@ -183,8 +183,9 @@ class BackupByHandTest {
         }
     }
 
-    @Test
-    void everyRootLeadsToTheCatalog() throws Exception {
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void everyRootLeadsToTheCatalog(boolean beganWithoutOne) throws Exception {
         try (KeplerTestCluster offsite = KeplerTestCluster.startWithS3(1)) {
             Target target = targetWith(offsite, "files", "docs");
             try (KeplerNode first = start("first", target, "offsite", List.of("files", "docs"))) {
@@ -193,6 +194,15 @@ class BackupByHandTest {
                 awaitCopy(offsite, "files", "a");
                 awaitCopy(offsite, "docs", "b");
                 awaitMirrors(first);
+            }
+
+            if (beganWithoutOne) {
+                offsite.cluster().bucket("files").delete(".kepler/cluster");
+                offsite.cluster().bucket("docs").delete(".kepler/cluster");
+                try (KeplerNode adopter = start("adopter", target, "offsite", List.of("files", "docs"))) {
+                    awaitCopy(offsite, "docs", ".kepler/cluster");
+                    awaitMirrors(adopter);
+                }
             }
 
             try (KeplerNode second = start("second", target, "offsite", List.of("docs"))) {

@@ -71,7 +71,9 @@ class MirrorFormatsTest {
 
         assertThat(MirrorRuns.parse(sample)).isEqualTo(runs);
         assertThat(runs.toJson()).isEqualTo(sample);
-        assertThat(MirrorRuns.parse(sample.replace("\"format\":1", "\"format\":2"))
+        assertThat(MirrorRuns.parse(sample.replace("\"format\":1", "\"format\":2")))
+                .isEqualTo(runs);
+        assertThat(MirrorRuns.parse(sample.replace("\"format\":1", "\"format\":3"))
                         .doubt())
                 .isNotEmpty();
     }

@@ -7,6 +7,7 @@ import io.keplerfs.base.wire.FormatLevel;
 import io.keplerfs.base.wire.MalformedMessageException;
 import io.keplerfs.base.wire.WireReader;
 import io.keplerfs.base.wire.WireWriter;
+import io.keplerfs.cluster.view.release.BackupDuty;
 import io.keplerfs.cluster.view.release.Release;
 import io.keplerfs.values.NodeAddress;
 import io.keplerfs.values.NodeId;
@@ -68,7 +69,8 @@ class LevelFormatsTest {
         "waits for its lift,      6, 7, 5, false",
     })
     void onlyTheLastReleaseAtItsLevelIsNotBehind(String name, int oldest, int newest, int level, boolean isBehind) {
-        Announcement told = new Announcement(new Release(name, oldest, newest), level, Duration.ZERO, LevelHold.NONE);
+        Announcement told = new Announcement(
+                new Release(name, oldest, newest), level, Duration.ZERO, LevelHold.NONE, BackupDuty.UNTOLD);
 
         assertThat(told.isBehind(Release.THIS)).isEqualTo(isBehind);
     }
@@ -96,12 +98,18 @@ class LevelFormatsTest {
                 .int64(6)
                 .uint(7)
                 .bool(true)
+                .u8(2)
                 .text("more");
         WireReader offer =
                 new WireReader(new WireWriter().bytes(fields.toBytes()).toBytes());
 
         assertThat(Announcement.read(offer))
-                .isEqualTo(new Announcement(new Release("9.0", 8, 9), 8, Duration.ofMillis(5), new LevelHold(6, 7)));
+                .isEqualTo(new Announcement(
+                        new Release("9.0", 8, 9),
+                        8,
+                        Duration.ofMillis(5),
+                        new LevelHold(6, 7),
+                        new BackupDuty(true, BackupDuty.Writes.NEED_BACKUP)));
         assertThat(offer.remaining()).isZero();
     }
 

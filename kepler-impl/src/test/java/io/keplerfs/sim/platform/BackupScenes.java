@@ -1,5 +1,7 @@
 package io.keplerfs.sim.platform;
 
+import com.google.common.collect.Streams;
+import io.keplerfs.BucketSettings.Versioning;
 import io.keplerfs.cluster.view.View;
 import io.keplerfs.sim.whole.World;
 import java.time.Duration;
@@ -100,6 +102,39 @@ final class BackupScenes {
                     "health does not say that the target is down");
         }
         setDown(false);
+    }
+
+    /** The rollout of a new instance must stand until the refusal ends. */
+    void startWhileRefused(boolean isOfKey) {
+        awaitMirror();
+        judge.beginOutage();
+        setRefusal(isOfKey, true);
+        Instance added = platform.start(null, true);
+        world.pass(Duration.ofSeconds(40).plus(world.upTo(120_000)));
+        String reason = added.askForHealth().reason();
+        if (added.isReady() || !reason.contains(isOfKey ? "does not know the access key" : "keeps no versions")) {
+            judge.broken("while the target refuses the backup, " + added.describe());
+        }
+        setRefusal(isOfKey, false);
+        judge.require(added::isReady, Duration.ofMinutes(2), "the refusal has ended, and an instance stays unready");
+        awaitMirror();
+    }
+
+    private void setRefusal(boolean isOfKey, boolean refuses) {
+        world.note(refuses ? "target refuses" : "target accepts", "");
+        offsite.refusesKey = isOfKey && refuses;
+        Versioning versioning = !isOfKey && refuses ? Versioning.SUSPENDED : Versioning.ON;
+        offsite.ask(target -> target.changeBucket(World.BUCKET, now -> now.withVersioning(versioning)));
+    }
+
+    /** The rest of a shared bucket belongs to others. */
+    void requireOnlyPrefix() {
+        Optional<String> outside = offsite.ask(
+                target -> Streams.stream(target.bucket(World.BUCKET).versions().list(""))
+                        .map(version -> version.file().key())
+                        .filter(key -> !key.startsWith(offsite.prefix))
+                        .findAny());
+        outside.ifPresent(key -> judge.broken(Law.OWN_BACKUP, "the backup has written outside its prefix: " + key));
     }
 
     private void setDown(boolean isDown) {

@@ -118,7 +118,7 @@ final class CatalogScenes {
             }
         }
         for (AccessKeys.Created one : cluster.admin().accessKeys().export()) {
-            lines.add(one.key().id() + " " + one.key().name() + " " + one.key().rights() + " " + one.secret());
+            lines.add(one.key() + " " + one.secret());
         }
         return lines;
     }

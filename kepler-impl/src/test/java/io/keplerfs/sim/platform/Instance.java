@@ -52,6 +52,7 @@ final class Instance extends WholeNode {
     private final SimSeeds seeds;
     private final String secret;
     private final InstanceBackup.Settings backupSettings;
+    private final boolean hasBackup;
     private final long launchedNanos;
     private final CompletableFuture<Boolean> hasNode = new CompletableFuture<>();
     private final List<CompletableFuture<?>> requests = new ArrayList<>();
@@ -80,6 +81,7 @@ final class Instance extends WholeNode {
         this.addressNumber = addressNumber;
         world = run.world;
         launchedNanos = world.loop.nowNanos();
+        hasBackup = run.plan.hasBackup;
         secret = database == run.platform.database ? "production" : "staging";
         backupSettings = database == run.platform.database ? run.platform.backup : run.platform.backupOfStaging;
         KeplerOptions.Builder settings =
@@ -129,9 +131,7 @@ final class Instance extends WholeNode {
 
     @Override
     protected NodeTargets targets() {
-        return run.plan.hasBackup
-                ? InstanceBackup.targetsOf(backupSettings, run.platform.restoreWithout)
-                : NodeTargets.NONE;
+        return hasBackup ? InstanceBackup.targetsOf(backupSettings, run.platform.restoreWithout) : NodeTargets.NONE;
     }
 
     @Override
@@ -154,7 +154,7 @@ final class Instance extends WholeNode {
     protected void built(NodeParts built) {
         node = new NodeInternals(built);
         built.holdForSeeds();
-        if (run.plan.hasBackup) {
+        if (hasBackup) {
             backup = Optional.of(new InstanceBackup(run, this, built));
         }
         if (run.plan.isSpring) {
@@ -359,6 +359,10 @@ final class Instance extends WholeNode {
 
     void orderAdoption() {
         backup.orElseThrow().orderAdoption();
+    }
+
+    boolean isJob() {
+        return !ownsData;
     }
 
     boolean isStopping() {

@@ -103,7 +103,7 @@ final class Judge {
     /** Is told of each change of ownership that an instance learns. */
     void learned(Instance instance, Ownership ownership) {
         if (!platform.instances.contains(instance)) {
-            if (!run.plan.restoresByItself() && law != Law.OWN_BACKUP) {
+            if (!run.plan.restoresByItself() && law != Law.OWN_BACKUP && !instance.isJob()) {
                 broken(Law.MEMORY, instance + " has a cluster, although its copy of the table remembers another one");
             }
             return;

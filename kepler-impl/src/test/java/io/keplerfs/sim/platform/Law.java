@@ -49,7 +49,10 @@ enum Law {
     /** A restore brings back every bucket with its settings, its quota and its mirror, and the access keys. It brings none that was deleted. */
     WHOLE_CLUSTER,
     /** A restored cluster has the same buckets, settings, versions, ids, dates, notes, holds, tokens, quotas and access keys. */
-    SAME_STORE;
+    SAME_STORE,
+
+    /** While the target refuses the backup, a new instance stays unready and says why. It gets ready by itself when the refusal ends. */
+    REFUSED_BACKUP;
 
     @Override
     @SuppressWarnings("EnumOrdinal") // the order of the laws is their numbering

@@ -21,9 +21,12 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
+import java.util.TreeMap;
+import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 
 /** The target of the backup: a node in another place, whose requests take time, and which notes who reads and writes copies. */
@@ -69,12 +72,16 @@ final class Offsite {
     /** The copies whose writes the target refuses, while it takes all others. */
     final Set<String> refused = new HashSet<>();
 
+    /** The copies whose writes get no answer. The first of them happens at {@link #applyLateWrites}. */
+    final Set<String> stalled = new HashSet<>();
+
     /** The prefix of the target, for the sites that are opened from now on. */
     String prefix = "";
 
     boolean isDown;
     boolean refusesKey;
 
+    private final Map<String, Callable<?>> lateWrites = new TreeMap<>();
     private final World world;
     private final WholeNode node;
 
@@ -107,6 +114,17 @@ final class Offsite {
         return node.cluster().bucket(World.BUCKET).getAsync(key);
     }
 
+    /** It lets time pass. */
+    void applyLateWrites() {
+        for (Callable<?> write : lateWrites.values()) {
+            SimThreads.Work<?> work = write::call;
+            world.failureOf(world.threads.start(world.outside(), work)).ifPresent(failure -> {
+                throw new AssertionError(failure);
+            });
+        }
+        lateWrites.clear();
+    }
+
     long fetchedFiles() {
         return requests.stream().filter(Request::fetchesFile).count();
     }
@@ -126,7 +144,12 @@ final class Offsite {
                     } else if (method.getName().equals("openSmall")) {
                         return InvocationHandler.invokeDefault(self, method, arguments);
                     } else if (method.getExceptionTypes().length > 0) {
-                        admit(new Request(sender, method.getName(), keyIn(method.getName(), arguments)));
+                        Request request = new Request(sender, method.getName(), keyIn(method.getName(), arguments));
+                        admit(request);
+                        if (request.isWrite() && stalled.contains(request.key)) {
+                            lateWrites.putIfAbsent(request.key, () -> method.invoke(site, arguments));
+                            throw new UnavailableException("the target does not answer");
+                        }
                     }
                     if (method.getName().equals("stat")
                             && (bucket.equals(OTHER_BUCKET) ? hiddenInOtherBucket : hidden)

@@ -72,6 +72,7 @@ final class Pipeline {
             case STAGING_WHILE_DOWN -> new CatalogScenes(run).stagingWhileDown();
             case CHANGED_BUCKETS -> new CatalogScenes(run).changeAndRecreate();
             case RESTORED_DATABASE -> new CatalogScenes(run).deployOntoRestoredDatabase();
+            case REFUSING_TARGET -> new BackupScenes(run).startWhileRefused(step.count() == 1);
         }
         awaitExits();
         awaitReady();

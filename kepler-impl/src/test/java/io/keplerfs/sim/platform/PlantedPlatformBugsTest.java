@@ -97,6 +97,11 @@ class PlantedPlatformBugsTest {
         assertFinds("TEMPORARY_OWNER_KEEPS_ITS_PLACE", Law.MAJORITY_STAYS, DisksTest::twoStopTogether);
     }
 
+    @Test
+    void aRefusingTargetFindsAnInstanceThatGetsReady() {
+        assertFinds("REFUSAL_HOLDS_NO_ROLLOUT", Law.REFUSED_BACKUP, RefusedBackupTest::refusedKey);
+    }
+
     /** The class that has the plan also runs it without the bug. */
     private static void assertFinds(String bug, Law law, PatchedCode.Story<PlatformPlan> plan) {
         assertThat(Patch.named(bug).plant().inPlace().call(() -> new PlatformRun(plan.get()).run()))

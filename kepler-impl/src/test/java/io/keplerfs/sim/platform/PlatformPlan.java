@@ -66,6 +66,9 @@ final class PlatformPlan {
     /** Whether the application names a target as its backup. */
     boolean hasBackup;
 
+    /** The field {@code prefix} of that target. */
+    String prefix = "";
+
     /** What the instances announce that start from now on. */
     Release release = Release.THIS;
 
@@ -145,6 +148,10 @@ final class PlatformPlan {
                 plan.steps.add(plan.drawStep(random));
             }
         }
+        plan.prefix = random.nextBoolean() ? "" : "teams/shop/";
+        if (random.nextInt(3) == 0) {
+            plan.steps.add(Step.of(Scene.REFUSING_TARGET, random.nextInt(1, 3)));
+        }
         return plan;
     }
 
@@ -179,6 +186,7 @@ final class PlatformPlan {
         boolean replacesDisks = autopilot && expectedNodes >= World.REPLICATION;
         return switch (scene) {
             case SCALE_OUT, FULL_STOP -> true;
+            case REFUSING_TARGET -> false; // It is drawn last, so that recorded seeds keep their steps.
             case FORGOTTEN_VOLUME -> !restoresByItself();
             case TARGET_DOWN, KILL_ALL, STAGING_CLONE -> hasBackup;
             case KILLED_RESTORE, STAGING_WHILE_DOWN, CHANGED_BUCKETS -> restoresByItself();
@@ -207,6 +215,7 @@ final class PlatformPlan {
                         keepsDisks ? "kept" : "new",
                         keepsAddresses ? "kept" : "new",
                         (hasBackup ? ", backup" : "")
+                                + (prefix.isEmpty() ? "" : " with a prefix")
                                 + (isHasty ? ", hasty" : "")
                                 + (isIntroduced ? ", introduced" : "")
                                 + (losesFounder ? ", founder lost" : ""),

@@ -87,6 +87,7 @@ final class PlatformRun {
     private void play(Runnable script) {
         if (plan.hasBackup) {
             offsite = new Offsite(world);
+            offsite.prefix = plan.prefix;
         }
         if (plan.isIntroduced) {
             introduce();
@@ -109,6 +110,9 @@ final class PlatformRun {
         judge.require(() -> platform.running().equals(platform.wanted()), Duration.ofMinutes(1), "a stop does not end");
         judge.awaitRest();
         traffic.check();
+        if (!plan.prefix.isEmpty()) {
+            new BackupScenes(this).requireOnlyPrefix();
+        }
         world.pass(Duration.ZERO);
     }
 

@@ -2,11 +2,8 @@ package io.keplerfs.sim.platform;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.keplerfs.BucketSettings;
-import io.keplerfs.BucketSettings.Versioning;
-import io.keplerfs.sim.whole.World;
+import io.keplerfs.sim.platform.PlatformPlan.Step;
 import java.time.Duration;
-import java.util.function.Consumer;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -24,30 +21,22 @@ class RefusedBackupTest {
         return plan;
     }
 
-    private static void setVersioning(PlatformRun run, Versioning versioning) {
-        run.offsite()
-                .ask(target ->
-                        target.changeBucket(World.BUCKET, (BucketSettings now) -> now.withVersioning(versioning)));
+    /** Is played with a planted bug too. */
+    static PlatformPlan refusedKey() {
+        PlatformPlan plan = plan();
+        plan.steps.add(Step.of(Scene.REFUSING_TARGET, 1));
+        return plan;
     }
 
     @ParameterizedTest
-    @CsvSource({"true, does not know the access key", "false, keeps no versions"})
-    void aRefusalKeepsANewInstanceUnreadyUntilItEnds(boolean isOfKey, String cause) {
-        PlatformRun.check(plan(), run -> {
-            Consumer<Boolean> refuse = isOfKey
-                    ? refuses -> run.offsite().refusesKey = refuses
-                    : refuses -> setVersioning(run, refuses ? Versioning.SUSPENDED : Versioning.ON);
-            refuse.accept(true);
-            Instance added = run.platform.start(null, true);
-            run.world.pass(Duration.ofSeconds(40));
+    @CsvSource({"1, true", "2, true", "1, false", "2, false"})
+    void aRefusalKeepsANewInstanceUnreadyUntilItEnds(int kind, boolean keepsDisks) {
+        PlatformPlan plan = plan();
+        plan.keepsDisks = keepsDisks;
+        plan.prefix = keepsDisks ? "" : "teams/shop/";
+        plan.steps.add(Step.of(Scene.REFUSING_TARGET, kind));
 
-            assertThat(added.isReady()).isFalse();
-            assertThat(added.askForHealth().reason()).contains("refuses the backup", cause);
-
-            refuse.accept(false);
-            assertThat(run.world.becomesTrue(added::isReady, Duration.ofMinutes(1)))
-                    .isTrue();
-        });
+        assertThat(PlatformRun.check(plan).story()).contains("refuses the backup");
     }
 
     @Test

@@ -22,6 +22,7 @@ import io.keplerfs.inner.InnerBucket;
 import io.keplerfs.inner.PathChange;
 import io.keplerfs.restore.StateDate;
 import io.keplerfs.sim.platform.PlatformPlan.Step;
+import io.keplerfs.sim.whole.OldFormats;
 import io.keplerfs.sim.whole.World;
 import java.io.ByteArrayInputStream;
 import java.time.Duration;
@@ -374,7 +375,10 @@ class SavedWritesTest {
 
     @Test
     void writesGoOnWhileANodeOfTheLastReleaseHasTheLease() {
-        withoutTraffic(run -> {
+        PlatformPlan plan = temporary();
+        plan.release = OldFormats.LAST_RELEASE;
+        PlatformRun.check(plan, run -> {
+            run.traffic.pause();
             String label = run.platform.wanted().get(1).name();
             Instance writer = any(run);
             writer.await(writer.serve(cluster -> cluster.bucket(SystemBucket.NAME)

@@ -32,7 +32,10 @@ enum Scene {
     /** The code creates and deletes buckets, quotas and access keys before a {@link #RECREATE}. */
     CHANGED_BUCKETS(Law.WHOLE_CLUSTER),
     /** A rolling deploy switches to a database whose rows name only instances that are gone. */
-    RESTORED_DATABASE(Law.PREDECESSOR);
+    RESTORED_DATABASE(Law.PREDECESSOR),
+
+    /** An instance starts while the target refuses the access key, or keeps no versions. */
+    REFUSING_TARGET(Law.REFUSED_BACKUP);
 
     /** The law that is broken if a call fails, a file is lost or the platform waits in vain during this scene. */
     final Law law;

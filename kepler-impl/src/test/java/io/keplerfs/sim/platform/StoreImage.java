@@ -45,9 +45,7 @@ public record StoreImage(Map<String, String> facts) {
             addFiles(cluster.bucket(name), facts);
         }
         for (AccessKeys.Created key : admin.accessKeys().export()) {
-            facts.put(
-                    "access key " + key.key().id(),
-                    key.key().name() + " " + key.key().rights() + " " + key.secret());
+            facts.put("access key " + key.key().id(), key.key() + " " + key.secret());
         }
         return new StoreImage(facts);
     }

@@ -78,14 +78,14 @@ public final class SimFollowers {
         KeplerCluster cluster = threads.blocking(node.cluster());
         EmbeddedCluster files = (EmbeddedCluster) node.cluster();
         TargetLink link = linkOf(life, target);
-        String name = awaited.isPresent() ? AwaitedWrites.holderName(node.name()) : node.name();
+
         threads.start(life, () -> {
                     while (!isOver) {
                         try {
                             Lease lease = acquire(
                                     SystemBucket.create(cluster),
                                     SystemBucket.lease(target.name()),
-                                    LeaseOptions.of(name, ttl).withPatience(Duration.ofDays(1)),
+                                    LeaseOptions.of(node.name(), ttl).withPatience(Duration.ofDays(1)),
                                     link.clock(),
                                     link.random());
                             hold(

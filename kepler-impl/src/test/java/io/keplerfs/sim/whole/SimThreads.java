@@ -20,6 +20,7 @@ import io.keplerfs.base.async.AsyncAppends;
 import io.keplerfs.base.async.Loop;
 import io.keplerfs.inner.InnerBucket;
 import io.keplerfs.inner.OwnProxy;
+import io.keplerfs.restore.InnerAccessKeys;
 import io.keplerfs.sim.SimProcess;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
@@ -63,6 +64,7 @@ public final class SimThreads implements AutoCloseable {
             DataKeys.class,
             Quotas.class,
             AccessKeys.class,
+            InnerAccessKeys.class,
             ClusterViews.class);
 
     private final Semaphore turnOfLoop = new Semaphore(0);

@@ -1,0 +1,361 @@
+package io.keplerfs.sim.platform;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import com.google.common.util.concurrent.MoreExecutors;
+import io.keplerfs.Bucket;
+import io.keplerfs.BucketSettings;
+import io.keplerfs.DeleteOptions;
+import io.keplerfs.IndeterminateException;
+import io.keplerfs.NotFoundException;
+import io.keplerfs.PutOptions;
+import io.keplerfs.UnavailableException;
+import io.keplerfs.backup.Sites;
+import io.keplerfs.backup.mirror.KeplerSite;
+import io.keplerfs.backup.site.Origin;
+import io.keplerfs.backup.site.VersionList;
+import io.keplerfs.backup.site.VersionStamp;
+import io.keplerfs.cluster.view.View;
+import io.keplerfs.follow.feed.SystemBucket;
+import io.keplerfs.sim.platform.PlatformPlan.Step;
+import io.keplerfs.sim.whole.SimFollowers;
+import io.keplerfs.sim.whole.World;
+import io.keplerfs.text.S3Notes;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import java.util.function.Supplier;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Plays rare cases of a backup: late requests, lost objects, and members whose settings differ. */
+@Tag("long")
+@Tag("busy")
+class BackupGapsTest {
+    private static final PutOptions HASTY = PutOptions.defaults().withTimeout(Duration.ofSeconds(3));
+
+    private static PlatformPlan withBackup(boolean keepsDisks) {
+        PlatformPlan plan = new PlatformPlan(1);
+        plan.statesDisks = true;
+        plan.keepsDisks = keepsDisks;
+        plan.hasBackup = true;
+        return plan;
+    }
+
+    private static void play(PlatformPlan plan, Consumer<PlatformRun> script) {
+        PlatformRun.check(plan, run -> {
+            run.traffic.pause();
+            script.accept(run);
+        });
+    }
+
+    private static Instance any(PlatformRun run) {
+        return run.platform.wanted().get(0);
+    }
+
+    private static Optional<Throwable> failureOf(
+            PlatformRun run, Instance instance, Function<Bucket, CompletableFuture<?>> call) {
+        return run.world.failureOf(instance.serve(cluster -> call.apply(cluster.bucket(World.BUCKET))));
+    }
+
+    private static void done(PlatformRun run, Function<Bucket, CompletableFuture<?>> call) {
+        assertThat(failureOf(run, any(run), call)).isEmpty();
+    }
+
+    private static boolean hasCopy(PlatformRun run, String key) {
+        return run.offsite().ask(target -> target.bucket(World.BUCKET).exists(key));
+    }
+
+    private static void loseAll(PlatformRun run) {
+        run.judge.beginOutage();
+        run.platform.wanted().forEach(run.platform::loseMachine);
+        run.traffic.excuseWritesSince(0);
+    }
+
+    /** Starts an instance whose settings name lasting disks. */
+    private static Instance startWithOtherSettings(PlatformRun run, boolean hasBackup, Supplier<Instance> start) {
+        boolean keepsDisks = run.plan.keepsDisks;
+        run.plan.hasBackup = hasBackup;
+        run.plan.keepsDisks = true;
+        Instance started = start.get();
+        run.plan.hasBackup = true;
+        run.plan.keepsDisks = keepsDisks;
+        run.world.loop.runUntil(started::hasNode, Duration.ofMinutes(1));
+        return started;
+    }
+
+    @Test
+    void aRefusedWriteHoldsUpNeitherARolloutNorTheRestoreAfterIt() {
+        play(withBackup(false), run -> {
+            done(run, bucket -> bucket.putAsync("replaced", new byte[1]));
+            run.offsite().refused.add("replaced");
+            assertThat(failureOf(run, any(run), bucket -> bucket.putAsync("replaced", new byte[2])))
+                    .containsInstanceOf(IndeterminateException.class);
+            run.world.pass(Duration.ofSeconds(10));
+
+            new Pipeline(run, Step.of(Scene.START_FIRST, 1)).play();
+            CatalogScenes scenes = new CatalogScenes(run);
+            scenes.ask(cluster -> cluster.admin().mirrors().resume(World.BUCKET, "offsite"));
+            run.world.pass(Duration.ofSeconds(10));
+            loseAll(run);
+            new BackupScenes(run).replaceCluster(3);
+
+            byte[] restored = scenes.ask(cluster -> cluster.bucket(World.BUCKET).get("replaced"));
+            assertThat(restored).hasSize(1);
+        });
+    }
+
+    /** The put of the file has got no answer, and its delete is acknowledged. */
+    private static void deleteAfterStalledPut(PlatformRun run) {
+        run.offsite().stalled.add("late");
+        assertThat(failureOf(run, any(run), bucket -> bucket.putAsync("late", new byte[1], HASTY)))
+                .containsInstanceOf(IndeterminateException.class);
+        run.offsite().stalled.clear();
+        done(run, bucket -> bucket.deleteAsync("late").thenRun(() -> run.offsite().isDown = true));
+    }
+
+    private static void applyStalledPut(PlatformRun run) {
+        run.offsite().applyLateWrites();
+        assertThat(hasCopy(run, "late")).isTrue();
+    }
+
+    @Test
+    void aRestoreNoticesARequestThatTheTargetHasAppliedAfterALaterChange() {
+        play(withBackup(false), run -> {
+            deleteAfterStalledPut(run);
+            loseAll(run);
+            applyStalledPut(run);
+            run.offsite().isDown = false;
+            BackupScenes scenes = new BackupScenes(run);
+            Instance next = scenes.startEmpty(3).get(0);
+            run.world.pass(Duration.ofMinutes(4));
+
+            assertThat(next.isReady()).isFalse();
+            assertThat(next.askForHealth().reason())
+                    .contains("(late): the target has a copy of a file that was deleted");
+            run.offsite().ask(target -> target.bucket(World.BUCKET).delete("late"));
+            scenes.awaitRestore();
+        });
+    }
+
+    @Test
+    void theMirrorUndoesARequestThatTheTargetHasAppliedAfterALaterChange() {
+        play(withBackup(false), run -> {
+            deleteAfterStalledPut(run);
+            run.offsite().isDown = false;
+            run.world.pass(Duration.ofSeconds(20));
+            applyStalledPut(run);
+            run.world.pass(Duration.ofSeconds(90));
+
+            assertThat(hasCopy(run, "late")).isFalse();
+        });
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void aMemberWithoutTheBackupStaysOutUntilTheRestoreHasEnded(boolean ownsData) {
+        play(withBackup(false), run -> {
+            String key = run.traffic.putOne();
+            BackupScenes scenes = new BackupScenes(run);
+            scenes.stopAll(run.platform.wanted());
+            run.offsite().unreadable.add(key);
+            scenes.startEmpty(3);
+            run.world.pass(Duration.ofSeconds(30));
+            Instance other =
+                    startWithOtherSettings(run, false, ownsData ? run.platform::start : run.platform::startJob);
+            run.world.pass(Duration.ofSeconds(10));
+
+            assertThat(failureOf(run, other, bucket -> bucket.getAsync(key)))
+                    .containsInstanceOf(UnavailableException.class);
+            assertThat(other.askForHealth().reason()).contains("has no BACKUP (backup)");
+
+            run.offsite().unreadable.clear();
+            scenes.awaitRestore();
+            assertThat(failureOf(run, other, bucket -> bucket.getAsync(key))).isEmpty();
+        });
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {0, 1, 2})
+    void anOwnerWithoutTheBackupLetsTheOthersFoundTheCluster(int place) {
+        PlatformPlan plan = new PlatformPlan(1);
+        plan.hasBackup = true;
+        PlatformRun run = new PlatformRun(plan);
+        List<Instance> all = new ArrayList<>();
+
+        List<String> violations = run.runAlone(() -> {
+            run.offsite();
+            while (all.size() < 3) {
+                plan.hasBackup = all.size() != place;
+                all.add(run.platform.start());
+            }
+            plan.hasBackup = true;
+            run.judge.awaitRest();
+        });
+
+        assertThat(violations).as(run::story).isEmpty();
+        Instance other = all.get(place);
+        assertThat(other.lastOwnership()
+                        .orElseThrow()
+                        .current()
+                        .member(other.id())
+                        .orElseThrow()
+                        .joinedEpoch())
+                .isGreaterThan(View.FIRST_EPOCH);
+    }
+
+    @Test
+    void aMemberWithoutDataWaitsForTheBackupBecauseTheOwnersDo() {
+        play(withBackup(false), run -> {
+            Instance job = startWithOtherSettings(run, true, run.platform::startJob);
+            run.world.loop.runUntil(job::servesFiles, Duration.ofMinutes(1));
+
+            assertThat(failureOf(
+                            run,
+                            job,
+                            bucket ->
+                                    bucket.putAsync("of-job", new byte[1]).thenRun(() -> run.offsite().isDown = true)))
+                    .isEmpty();
+            assertThat(hasCopy(run, "of-job")).isTrue();
+            run.offsite().isDown = false;
+        });
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void aMemberWithoutDataAndWithoutTheBackupWritesOnlyToLastingDisks(boolean keepsDisks) {
+        play(withBackup(keepsDisks), run -> {
+            Instance job = startWithOtherSettings(run, false, run.platform::startJob);
+            Function<Bucket, CompletableFuture<?>> put = bucket -> bucket.putAsync("of-job", new byte[1]);
+
+            assertThat(failureOf(run, job, put).isEmpty())
+                    .as("before its first view")
+                    .isEqualTo(keepsDisks);
+            assertThat(failureOf(run, job, put).map(Throwable::getMessage).orElse(""))
+                    .matches(keepsDisks ? "" : ".*has no BACKUP .*Nothing was changed.*");
+            assertThat(failureOf(run, job, bucket -> bucket.getAsync("none")))
+                    .containsInstanceOf(NotFoundException.class);
+        });
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void aRestoreMissesTheVersionsOfADeletedFile(boolean hasOnlyToken) {
+        play(withBackup(false), run -> {
+            new CatalogScenes(run).ask(cluster -> {
+                if (!hasOnlyToken) {
+                    cluster.changeBucket(World.BUCKET, now -> now.withVersioning(BucketSettings.Versioning.ON));
+                }
+                Bucket bucket = cluster.bucket(World.BUCKET);
+                bucket.put("gone", new byte[1], hasOnlyToken ? HASTY.withFencingToken(7) : HASTY);
+                return bucket.delete("gone");
+            });
+            run.world.pass(Duration.ofSeconds(5));
+            BackupScenes scenes = new BackupScenes(run);
+            scenes.stopAll(run.platform.wanted());
+            String list = VersionList.nameOf("gone");
+            run.offsite().ask(target -> target.bucket(World.BUCKET).delete(list));
+            Instance next = scenes.startEmpty(3).get(0);
+            run.world.pass(Duration.ofMinutes(1));
+
+            assertThat(next.isReady()).isFalse();
+            assertThat(next.askForHealth().reason()).contains("(gone): the target no longer has the list");
+
+            run.offsite().ask(target -> {
+                Bucket copies = target.bucket(World.BUCKET);
+                var marker = copies.versions().list(list).iterator().next().file();
+                return copies.versions().delete(list, marker.version(), DeleteOptions.defaults());
+            });
+            scenes.awaitRestore();
+        });
+    }
+
+    @Test
+    void aTokenOutlastsAPutThatReplacesItsFileBeforeTheDelivery() {
+        PlatformPlan plan = withBackup(true);
+        plan.instances = 5;
+        play(plan, run -> {
+            List<String> keys =
+                    IntStream.range(0, 12).mapToObj(number -> "fenced" + number).toList();
+            run.offsite().isDown = true;
+            for (String key : keys) {
+                done(run, bucket -> bucket.putAsync(key, new byte[1], HASTY.withFencingToken(7)));
+                assertThat(failureOf(run, run.platform.wanted().get(1), bucket -> bucket.putAsync(key, new byte[2])))
+                        .isEmpty();
+            }
+            run.offsite().isDown = false;
+            run.world.pass(Duration.ofSeconds(30));
+
+            for (String key : keys) {
+                Optional<OptionalLong> token = run.offsite()
+                        .ask(target -> new KeplerSite(target, World.BUCKET)
+                                .stat(key, Optional.empty())
+                                .orElseThrow()
+                                .origin()
+                                .flatMap(Origin::stamp)
+                                .map(VersionStamp::token));
+                assertThat(token).as(key).contains(OptionalLong.of(7));
+            }
+        });
+    }
+
+    @Test
+    void theLastReleaseCannotReadTheRunsOfAMirrorBelowTheRoot() {
+        play(withBackup(true), run -> {
+            CatalogScenes scenes = new CatalogScenes(run);
+            scenes.ask(cluster -> cluster.createBucket("reports").put("old", new byte[1]));
+            run.world.pass(CatalogScenes.SAVED_WITHIN);
+            Function<String, String> runsOf = bucket -> new String(
+                    scenes.<byte[]>ask(
+                            cluster -> cluster.bucket(SystemBucket.NAME).get("claims/offsite/" + bucket)),
+                    UTF_8);
+
+            assertThat(hasCopy(run, ".kepler/buckets/reports/old")).isTrue();
+            assertThat(runsOf.apply("reports")).startsWith("{\"format\":2,");
+            assertThat(runsOf.apply(World.BUCKET)).startsWith("{\"format\":1,");
+        });
+    }
+
+    @Test
+    void aPromotionPublishesNoCopyOfAnotherBucket() {
+        String policy = "{\"Statement\":[{\"Effect\":\"Allow\",\"Principal\":\"*\",\"Action\":\"s3:GetObject\","
+                + "\"Resource\":\"arn:aws:s3:::files/*\"}]}";
+        play(withBackup(true), run -> {
+            new CatalogScenes(run).ask(cluster -> {
+                cluster.changeBucket(World.BUCKET, now -> now.withNote(S3Notes.POLICY, policy));
+                return cluster.createBucket("reports").put("secret", new byte[1]);
+            });
+            run.world.pass(CatalogScenes.SAVED_WITHIN);
+            run.offsite().isDown = true;
+            var clock = new SimFollowers(run.world.threads, World.BUCKET, bug -> {}).clockOf(run.world.outside());
+            Offsite.Call<Boolean> promotion = target -> Sites.promote(
+                            target,
+                            World.BUCKET,
+                            true,
+                            clock,
+                            count -> MoreExecutors.newDirectExecutorService(),
+                            finding -> {})
+                    .isClean();
+            Supplier<Boolean> isPublic = () -> run.offsite()
+                    .ask(target ->
+                            target.bucketInfo(World.BUCKET).settings().notes().containsKey(S3Notes.POLICY));
+
+            assertThatThrownBy(() -> run.offsite().ask(promotion)).hasMessageContaining("has copies of other buckets");
+            assertThat(isPublic.get()).isFalse();
+
+            run.offsite().ask(target -> target.bucket(World.BUCKET).delete(".kepler/buckets/reports/secret"));
+            assertThat(run.offsite().ask(promotion)).isTrue();
+            assertThat(isPublic.get()).isTrue();
+        });
+    }
+}
