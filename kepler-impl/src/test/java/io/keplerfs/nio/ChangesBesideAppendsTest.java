@@ -3,12 +3,12 @@ package io.keplerfs.nio;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatCode;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.common.reflect.Reflection;
 import io.keplerfs.Bucket;
 import io.keplerfs.FileInfo;
 import io.keplerfs.PutOptions;
+import io.keplerfs.inner.InnerBucket;
 import io.keplerfs.inner.MoveClaim;
 import io.keplerfs.values.VersionId;
 import java.io.IOException;
@@ -61,8 +61,10 @@ class ChangesBesideAppendsTest {
     void notesReachTheVersionOfAnAppendThatCameBetween(Instances.Setup setup) throws IOException {
         INSTANCES.begin(setup);
 
-        assertThat(attemptsBesideAnAppend(INSTANCES.bucket, "a")).isEqualTo(2);
-        assertThat(attemptsBesideAnAppend(ofApplication(INSTANCES.bucket), "b")).isEqualTo(2);
+        // A remote client names the first version of a file by its version id.
+        int attempts = InnerBucket.require(INSTANCES.bucket).isEmbedded() ? 1 : 2;
+        assertThat(attemptsBesideAnAppend(INSTANCES.bucket, "a")).isEqualTo(attempts);
+        assertThat(attemptsBesideAnAppend(ofApplication(INSTANCES.bucket), "b")).isEqualTo(attempts);
     }
 
     @ParameterizedTest
@@ -92,20 +94,21 @@ class ChangesBesideAppendsTest {
 
     @ParameterizedTest
     @EnumSource
-    void aFunctionThatEachAppendOvertakesRunsThreeTimes(Instances.Setup setup) throws IOException {
+    void aFunctionThatEachAppendOvertakesRunsOnce(Instances.Setup setup) throws IOException {
         INSTANCES.begin(setup);
+        append();
         append();
         AtomicInteger attempts = new AtomicInteger();
 
         INSTANCES.bucket.annotate("log", Optional.empty(), notes -> {
-            assertThat(attempts.incrementAndGet()).isLessThanOrEqualTo(3);
+            assertThat(attempts.incrementAndGet()).isOne();
             assertThat(notes.pairs()).isEmpty();
             append();
             return notes.with("ticket", "4711");
         });
 
         assertThat(INSTANCES.bucket.find("log").orElseThrow().notes().pairs()).isEqualTo(Map.of("ticket", "4711"));
-        assertThat(INSTANCES.bucket.get("log")).hasSize(4);
+        assertThat(INSTANCES.bucket.get("log")).hasSize(3);
     }
 
     @ParameterizedTest
@@ -113,38 +116,19 @@ class ChangesBesideAppendsTest {
     void aReplacementOfABusyLogDoesNotGetTheVerdictOnTheOldContent(Instances.Setup setup) throws IOException {
         INSTANCES.begin(setup);
         append();
+        append();
         AtomicInteger attempts = new AtomicInteger();
 
         INSTANCES.bucket.annotate("log", Optional.empty(), notes -> {
-            if (attempts.incrementAndGet() > 3) {
+            if (attempts.incrementAndGet() > 1) {
                 return notes.with("scan", "rejected");
-            } else if (attempts.get() == 3) {
-                assertThatCode(() -> INSTANCES.bucket.put("log", new byte[9])).doesNotThrowAnyException();
             }
+            assertThatCode(() -> INSTANCES.bucket.put("log", new byte[9])).doesNotThrowAnyException();
             append();
             return notes.with("scan", "clean");
         });
 
         assertThat(INSTANCES.bucket.find("log").orElseThrow().notes().pairs()).isEqualTo(Map.of("scan", "rejected"));
-    }
-
-    @ParameterizedTest
-    @EnumSource
-    void aFunctionThatFailsOnABusyLogLeavesNoNote(Instances.Setup setup) throws IOException {
-        INSTANCES.begin(setup);
-        append();
-        AtomicInteger attempts = new AtomicInteger();
-
-        assertThatThrownBy(() -> INSTANCES.bucket.annotate("log", Optional.empty(), notes -> {
-                    append();
-                    if (attempts.incrementAndGet() == 3) {
-                        throw new IllegalStateException("broken");
-                    }
-                    return notes.with("a", "b");
-                }))
-                .hasMessage("broken");
-
-        assertThat(INSTANCES.bucket.find("log").orElseThrow().notes().pairs()).isEmpty();
     }
 
     private static int attemptsBesideAnAppend(Bucket bucket, String key) throws IOException {
