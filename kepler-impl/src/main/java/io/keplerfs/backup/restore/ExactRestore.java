@@ -18,6 +18,7 @@ import io.keplerfs.admin.MirrorCopy.Outcome;
 import io.keplerfs.backup.site.CopyCheck;
 import io.keplerfs.backup.site.Origin;
 import io.keplerfs.backup.site.Site;
+import io.keplerfs.backup.site.SiteKeys;
 import io.keplerfs.backup.site.StoredContent;
 import io.keplerfs.backup.site.VersionList;
 import io.keplerfs.backup.site.VersionList.Line;
@@ -228,8 +229,7 @@ final class ExactRestore {
         String key = list.key();
         isEmpty = false;
         KeyState state = bucket.stateOf(key);
-        OptionalLong token = highest(
-                state.token(), list.token().stream().mapToLong(Long::longValue).max());
+        OptionalLong token = highest(state.token(), tokenOf(list));
         Optional<String> replaced = state.current().map(FileInfo::etag);
         for (Line line : linesToWrite(list, state)) {
             try {
@@ -250,6 +250,20 @@ final class ExactRestore {
         if (list.current().isPresent() && after.find(list.current().get()).isPresent()) {
             noteSaved(key);
         }
+    }
+
+    /** A current version that was an older one before is written from its line, and only its current copy has the token. */
+    private OptionalLong tokenOf(VersionList list) throws IOException {
+        if (list.lines().stream()
+                .noneMatch(
+                        line -> list.current().equals(Optional.of(line.stamp().id())))) {
+            return list.token().stream().mapToLong(Long::longValue).max();
+        }
+        return site.stat(SiteKeys.ofCopy(list.key()), Optional.empty())
+                .flatMap(Site.Entry::origin)
+                .flatMap(Origin::stamp)
+                .map(VersionStamp::token)
+                .orElse(OptionalLong.empty());
     }
 
     /** The lines after the last one that an earlier pass has written. None if that pass has got to the current copy. */

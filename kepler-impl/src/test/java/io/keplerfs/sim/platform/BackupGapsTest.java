@@ -8,8 +8,10 @@ import com.google.common.util.concurrent.MoreExecutors;
 import io.keplerfs.Bucket;
 import io.keplerfs.BucketSettings;
 import io.keplerfs.DeleteOptions;
+import io.keplerfs.FileInfo;
 import io.keplerfs.IndeterminateException;
 import io.keplerfs.NotFoundException;
+import io.keplerfs.PreconditionFailedException;
 import io.keplerfs.PutOptions;
 import io.keplerfs.UnavailableException;
 import io.keplerfs.backup.Sites;
@@ -306,6 +308,27 @@ class BackupGapsTest {
                                 .map(VersionStamp::token));
                 assertThat(token).as(key).contains(OptionalLong.of(7));
             }
+        });
+    }
+
+    @Test
+    void aVersionThatIsCurrentAgainIsRestoredWithTheTokenOfItsKey() {
+        play(withBackup(false), run -> {
+            CatalogScenes scenes = new CatalogScenes(run);
+            scenes.ask(cluster -> {
+                cluster.changeBucket(World.BUCKET, now -> now.withVersioning(BucketSettings.Versioning.ON));
+                Bucket bucket = cluster.bucket(World.BUCKET);
+                bucket.put("fenced", new byte[1]);
+                FileInfo later = bucket.put("fenced", new byte[2], HASTY.withFencingToken(7));
+                run.world.threads.sleep(Duration.ofSeconds(5));
+                return bucket.versions().delete("fenced", later.version(), DeleteOptions.defaults());
+            });
+            run.world.pass(Duration.ofSeconds(5));
+            new BackupScenes(run).recreate(run.platform.wanted());
+
+            assertThat(failureOf(
+                            run, any(run), bucket -> bucket.putAsync("fenced", new byte[3], HASTY.withFencingToken(6))))
+                    .containsInstanceOf(PreconditionFailedException.class);
         });
     }
 
