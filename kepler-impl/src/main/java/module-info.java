@@ -22,10 +22,12 @@ module io.keplerfs.impl {
     requires org.slf4j;
     requires org.xerial.sqlitejdbc;
     requires static com.fasterxml.jackson.annotation;
+    requires static jakarta.persistence;
     requires static jakarta.servlet;
     requires static micrometer.commons;
     requires static micrometer.core;
     requires static micrometer.observation;
+    requires static org.hibernate.orm.core;
     requires static software.amazon.awssdk.auth;
     requires static software.amazon.awssdk.identity.spi;
     requires static software.amazon.awssdk.utils;
@@ -36,6 +38,7 @@ module io.keplerfs.impl {
     requires static spring.boot.health;
     requires static spring.context;
     requires static spring.core;
+    requires static spring.orm;
     requires static spring.tx;
     requires static spring.web;
 

@@ -4,6 +4,7 @@ import com.google.common.collect.Maps;
 import io.keplerfs.FileInfo;
 import io.keplerfs.FileSnapshot;
 import io.keplerfs.HttpAnswer;
+import io.keplerfs.spring.serving.OpenInView;
 import io.keplerfs.spring.serving.UserErrors;
 import java.io.InputStream;
 import java.util.List;
@@ -67,7 +68,9 @@ final class FileResponse {
         return ResponseEntity.ok().headers(headersOf(ofWholeFile)).body(new InputStreamResource(this::openBody));
     }
 
+    /** The controller has returned by now, and the client decides how long the rest takes. */
     private InputStream openBody() {
+        OpenInView.releaseConnections();
         return UserErrors.concealing(snapshot.stream());
     }
 

@@ -1,0 +1,126 @@
+package io.keplerfs.spring;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.keplerfs.Bucket;
+import io.keplerfs.InMemoryNetwork;
+import io.keplerfs.KeplerNode;
+import jakarta.persistence.EntityManager;
+import java.io.IOException;
+import java.io.InputStream;
+import java.net.URI;
+import java.util.UUID;
+import java.util.stream.Stream;
+import org.h2.jdbcx.JdbcConnectionPool;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+import org.springframework.http.RequestEntity;
+import org.springframework.mock.web.MockHttpServletRequest;
+import org.springframework.orm.jpa.EntityManagerFactoryUtils;
+import org.springframework.orm.jpa.JpaTransactionManager;
+import org.springframework.orm.jpa.LocalContainerEntityManagerFactoryBean;
+import org.springframework.orm.jpa.persistenceunit.PersistenceManagedTypes;
+import org.springframework.orm.jpa.support.OpenEntityManagerInViewInterceptor;
+import org.springframework.orm.jpa.vendor.HibernateJpaVendorAdapter;
+import org.springframework.transaction.support.TransactionTemplate;
+import org.springframework.web.context.request.ServletWebRequest;
+import org.springframework.web.context.request.WebRequest;
+
+/** Each test runs in a request with Spring Boot's default {@code open-in-view}, and counts the connections that its download holds. */
+@Tag("long")
+class PausedDownloadTest {
+    private static final JdbcConnectionPool pool =
+            JdbcConnectionPool.create("jdbc:h2:mem:" + UUID.randomUUID(), "sa", "");
+    private static final LocalContainerEntityManagerFactoryBean unit = new LocalContainerEntityManagerFactoryBean();
+    private static KeplerNode node;
+    private static Bucket files;
+
+    private final OpenEntityManagerInViewInterceptor openInView = new OpenEntityManagerInViewInterceptor();
+    private final WebRequest request = new ServletWebRequest(new MockHttpServletRequest());
+    private EntityManager entities;
+
+    @BeforeAll
+    static void start() throws IOException {
+        unit.setDataSource(pool);
+        unit.setJpaVendorAdapter(new HibernateJpaVendorAdapter());
+        unit.setManagedTypes(PersistenceManagedTypes.of());
+        unit.afterPropertiesSet();
+        node = Applications.node("a", InMemoryNetwork.create());
+        files = node.cluster().createBucket("files");
+        files.put("key", new byte[10]);
+    }
+
+    @AfterAll
+    static void stop() {
+        node.close();
+        unit.destroy();
+        pool.dispose();
+    }
+
+    @BeforeEach
+    void beginRequest() {
+        openInView.setEntityManagerFactory(unit.getObject());
+        openInView.preHandle(request);
+        entities = EntityManagerFactoryUtils.getTransactionalEntityManager(unit.getObject());
+    }
+
+    @AfterEach
+    void endRequest() {
+        openInView.afterCompletion(request, null);
+    }
+
+    private String findKey() {
+        return (String) entities.createNativeQuery("SELECT 'key'").getSingleResult();
+    }
+
+    private static int connectionsDuringDownload(String key, String range) {
+        RequestEntity<Void> get =
+                RequestEntity.get(URI.create("/")).header("Range", range).build();
+        try (InputStream body = new KeplerTemplate(node.cluster())
+                .respond(files, key, get)
+                .getBody()
+                .getInputStream()) {
+            assertThat(body.read()).isZero();
+            return pool.getActiveConnections();
+        } catch (IOException failure) {
+            throw new AssertionError(failure);
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"none", "bytes=1-2"})
+    void aDownloadGivesTheConnectionBackAndLaterQueriesStillWork(String range) {
+        String key = new TransactionTemplate(new JpaTransactionManager(unit.getObject())).execute(status -> findKey());
+        assertThat(pool.getActiveConnections()).as("after the commit").isOne();
+
+        assertThat(connectionsDuringDownload(key, range)).isZero();
+
+        assertThat(findKey()).isEqualTo("key");
+    }
+
+    @Test
+    void aTransactionKeepsItsConnection() {
+        new TransactionTemplate(new JpaTransactionManager(unit.getObject()))
+                .executeWithoutResult(status ->
+                        assertThat(connectionsDuringDownload(findKey(), "none")).isOne());
+
+        entities.getTransaction().begin();
+        assertThat(connectionsDuringDownload(findKey(), "none")).isOne();
+        entities.getTransaction().commit();
+    }
+
+    @Test
+    void anOpenResultKeepsItsConnection() {
+        try (Stream<?> keys = entities.createNativeQuery("SELECT 'key' UNION ALL SELECT 'key'")
+                .getResultStream()) {
+            assertThat(keys.map(key -> connectionsDuringDownload((String) key, "none")))
+                    .containsExactly(1, 1);
+        }
+    }
+}
