@@ -43,7 +43,8 @@ record EmbeddedPartUploads(String bucket, FileServices services, AsyncCalls asyn
         String space = file.register().bucket();
         return services.put
                 .chunked()
-                .checkConditionEarly(file)
+                .earlyRefusal(file)
+                .thenCompose(Futures.ifPresent(CompletableFuture::failedFuture))
                 .thenCompose(holds -> services.quotas.checkEarly(
                         file, layout.map(PartLayout::sizeBytes).orElse(0L)))
                 .thenCompose(fits -> services.uploads.nextId())

@@ -12,7 +12,6 @@ import io.keplerfs.base.async.Futures;
 import io.keplerfs.base.async.Loop;
 import io.keplerfs.base.wire.BucketNames;
 import io.keplerfs.base.wire.MalformedMessageException;
-import io.keplerfs.cluster.register.Registers;
 import io.keplerfs.cluster.register.value.RegisterValue;
 import io.keplerfs.cluster.replication.ChunkRef;
 import io.keplerfs.cluster.view.SetAsideFiles;
@@ -35,7 +34,6 @@ import io.keplerfs.spi.RegisterRow;
 import io.keplerfs.spi.Store;
 import io.keplerfs.text.S3Notes;
 import io.keplerfs.values.ChunkId;
-import io.keplerfs.values.VersionId;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
@@ -44,7 +42,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
-import java.util.function.Function;
 import java.util.function.LongSupplier;
 
 /**
@@ -95,15 +92,13 @@ final class SetAsideContents implements SetAsideFiles.Contents {
                             || present.ancestors().contains(aside.asPastWrite())
                             || replica.filter(row -> remembers(row, aside, present))
                                     .isPresent();
-                    return (isKnown ? completedFuture(true) : ownersRecall(key, aside, present))
-                            .thenCompose(hasHadIt -> {
-                                if (isBucket) {
-                                    return completedFuture(lacksSettings(key.key(), aside, present, hasHadIt));
-                                }
-                                return hasHadIt && !History.of(present).hasStandIn()
-                                        ? completedFuture(false)
-                                        : new Pair(key, aside, present, keep).compare();
-                            });
+                    boolean hasHadIt = isKnown || isInLedger(aside, present);
+                    if (isBucket) {
+                        return completedFuture(lacksSettings(key.key(), aside, present, hasHadIt));
+                    }
+                    return hasHadIt && !History.of(present).hasStandIn()
+                            ? completedFuture(false)
+                            : new Pair(key, aside, present, keep).compare();
                 }))
                 .exceptionallyCompose(failure -> CompletionFailures.unwrap(failure) instanceof MalformedMessageException
                         ? completedFuture(!isCovered)
@@ -118,25 +113,10 @@ final class SetAsideContents implements SetAsideFiles.Contents {
         return present.names(RegisterValue.writeOf(replica.value()).id()) && aside.isRememberedBy(replica);
     }
 
-    /**
-     * Owners keep far more writes in memory than in a row, but tell no times. So they must also remember each ancestor, which they do
-     * not if a client has repeated the write on an older state. One owner is enough, because a forced view may have left no more.
-     */
-    private CompletableFuture<Boolean> ownersRecall(RegisterKey key, RegisterValue aside, RegisterValue present) {
-        Function<VersionId, CompletableFuture<Boolean>> recall = write -> registers
-                .registers()
-                .recall(key, write, present, Registers.ROUND_TIMEOUT)
-                .thenCompose(known -> known != Registers.Recollection.REMEMBERED || present.names(write)
-                        ? completedFuture(present.names(write))
-                        : registers
-                                .registers()
-                                .witnesses(key, write, Registers.ROUND_TIMEOUT)
-                                .thenApply(witnesses -> witnesses != Registers.Witnesses.NONE));
-        CompletableFuture<Boolean> all = recall.apply(aside.id());
-        for (RegisterValue.PastWrite ancestor : aside.ancestors()) {
-            all = all.thenCompose(soFar -> soFar ? recall.apply(ancestor.id()) : completedFuture(false));
-        }
-        return all;
+    /** A ledger goes further back than the ancestors. The entries must be equal, because a client may have repeated the write on an older state. */
+    private static boolean isInLedger(RegisterValue aside, RegisterValue present) {
+        return aside.hasLedger()
+                && aside.ledger().find(aside.id()).filter(present.ledger()::has).isPresent();
     }
 
     /** The cluster lacks settings if a merge with the record that was set aside would change its own. */

@@ -15,6 +15,7 @@ import io.keplerfs.ListOptions;
 import io.keplerfs.NotFoundException;
 import io.keplerfs.PreconditionFailedException;
 import io.keplerfs.PutOptions;
+import io.keplerfs.base.wire.FormatLevel;
 import io.keplerfs.cluster.register.Registers;
 import io.keplerfs.cluster.register.value.ChangeFunction;
 import io.keplerfs.cluster.register.value.RegisterValue;
@@ -192,7 +193,8 @@ class FastWriteStoriesTest {
     /** One owner has taken the later write, but forgets it for the earlier one. So nobody knows whether it was chosen. */
     @Test
     void theLaterOfTwoWritesStaysAlthoughItsDeliveryIsInDoubt() {
-        VirtualCluster cluster = new VirtualCluster(3);
+        // Only at this level can a put replace a value that it has not seen.
+        VirtualCluster cluster = new VirtualCluster(3, FormatLevel.SIX);
         Registers registers = cluster.node(1).parts.registers();
         cluster.put(1, "a", content(1));
         cluster.pass(Duration.ofSeconds(5));

@@ -31,7 +31,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Checks that a call and its background work cost no more in a larger cluster. */
+/**
+ * Checks that a call and its background work cost no more in a larger cluster. The overwrite is the first of its node, so it begins with a
+ * first value, which the owners refuse without a sync.
+ */
 class OperationCostTest {
     @ParameterizedTest
     @ValueSource(ints = {3, 12, 40})
@@ -39,10 +42,10 @@ class OperationCostTest {
         OperationCosts.Life life = new OperationCosts(nodes).ofFile(0);
 
         assertRequests(life.put(), 0, Map.of(ACCEPT, 3));
-        assertRequests(life.overwrite(), 0, Map.of(ACCEPT, 3));
+        assertRequests(life.overwrite(), 0, Map.of(PREPARE, prepares(life.overwrite(), nodes), ACCEPT, 6));
         assertRequests(life.get(), 1, Map.of());
         assertRequests(life.delete(), 0, Map.of(PREPARE, prepares(life.delete(), nodes), ACCEPT, 3));
-        assertThat(life.overwrite().changes()).isEqualTo(Map.of("putRegister", 3));
+        assertThat(life.overwrite().changes()).isEqualTo(Map.of("putRegister", prepares(life.overwrite(), nodes) + 3));
         assertThat(life.delete().changes()).containsOnlyKeys("putRegister");
     }
 
@@ -55,7 +58,19 @@ class OperationCostTest {
         assertRequests(
                 life.overwrite(),
                 2,
-                withChunk(life.overwrite(), Map.of(ACCEPT, 3, CONFIRM, 3, UPLOAD_STATE, 9, UNPIN, 3)));
+                withChunk(
+                        life.overwrite(),
+                        Map.of(
+                                PREPARE,
+                                prepares(life.overwrite(), nodes),
+                                ACCEPT,
+                                6,
+                                CONFIRM,
+                                3,
+                                UPLOAD_STATE,
+                                9,
+                                UNPIN,
+                                3)));
         assertRequests(
                 life.delete(),
                 2,
@@ -73,7 +88,7 @@ class OperationCostTest {
         return all;
     }
 
-    /** An owner asks only itself for the promise of a delete. Of three nodes, each is an owner. */
+    /** An owner asks only itself for the promise of a delete or an overwrite. Of three nodes, each is an owner. */
     private static int prepares(OperationCosts.Cost delete, int nodes) {
         return nodes == 3 || delete.requests().getOrDefault(PREPARE, 0) == 1 ? 1 : 3;
     }

@@ -42,8 +42,9 @@ class ReleaseTest {
     private static final ChunkId CHUNK = chunks(content(1)).get(0);
     private static final PutOptions FAST = PutOptions.defaults().withDurability(Durability.FAST);
 
-    private static void lose(VirtualCluster cluster, MessageKind lost) {
-        cluster.network.courier((from, to, kind) -> kind == lost && !from.equals(to) ? Courier.LOST : 0);
+    private static void lose(VirtualCluster cluster, MessageKind... lost) {
+        cluster.network.courier(
+                (from, to, kind) -> List.of(lost).contains(kind) && !from.equals(to) ? Courier.LOST : 0);
     }
 
     private static void heal(VirtualCluster cluster) {
@@ -142,7 +143,7 @@ class ReleaseTest {
     @Test
     void aCommitInDoubtThatAppearsKeepsItsChunks() {
         VirtualCluster cluster = new VirtualCluster(3);
-        lose(cluster, MessageKind.ACCEPT);
+        lose(cluster, MessageKind.ACCEPT, MessageKind.PREPARE);
         assertThat(cluster.failureOf(cluster.putLater(1, "a", content(1)))).isInstanceOf(IndeterminateException.class);
 
         heal(cluster);
@@ -154,7 +155,7 @@ class ReleaseTest {
     @Test
     void aCommitInDoubtThatNeverAppearsIsReleasedSoon() {
         VirtualCluster cluster = new VirtualCluster(3);
-        lose(cluster, MessageKind.ACCEPT);
+        lose(cluster, MessageKind.ACCEPT, MessageKind.PREPARE);
         cluster.failureOf(cluster.putLater(1, "a", content(1)));
         vanish(cluster);
 

@@ -10,6 +10,7 @@ import io.keplerfs.ListOptions;
 import io.keplerfs.PutOptions;
 import io.keplerfs.base.async.AsyncAppends;
 import io.keplerfs.base.wire.FormatLevel;
+import io.keplerfs.cluster.register.value.Ledger;
 import io.keplerfs.cluster.rpc.MessageKind;
 import io.keplerfs.values.NodeId;
 import io.keplerfs.values.VersionId;
@@ -169,7 +170,7 @@ class RepeatedFastWritesTest {
     }
 
     @Test
-    void aRepetitionThatAllOwnersHaveForgottenBecomesAConflict() {
+    void aRepetitionIsRecognizedAfterAllOwnersHaveRestarted() {
         VersionId id = newId(Id.ON_TIME);
         writeFast(1, id, false);
         pass(30);
@@ -179,7 +180,21 @@ class RepeatedFastWritesTest {
 
         writeFast(2, id, false);
 
-        assertEndsAs("A" + ".".repeat(70), id);
+        assertEndsAs("A" + ".".repeat(70));
+    }
+
+    @Test
+    void aRepetitionThatTheLedgerHasDroppedBecomesAConflict() {
+        VersionId id = newId(Id.ON_TIME);
+        writeFast(1, id, false);
+        pass(30);
+        for (int count = 0; count <= Ledger.MOST_ENTRIES; count++) {
+            put(1, "B", PutOptions.defaults().withVersion(VersionId.notBefore(cluster.millis(), count)));
+        }
+
+        writeFast(2, id, false);
+
+        assertEndsAs("B", id);
     }
 
     @Test
@@ -215,12 +230,12 @@ class RepeatedFastWritesTest {
         assertEndsAs("v40");
     }
 
-    /** The owners have never seen the first attempt, and the restart has cleared the node's memory of it. */
+    /** The first attempt has never left its node, so only the write that has replaced it can tell the owners. */
     @ParameterizedTest
     @EnumSource(
             value = Durability.class,
             names = {"FAST", "QUORUM"})
-    void aRepetitionAfterARestartGivesWayToTheWriteThatReplacedIt(Durability durability) {
+    void aWriteThatWasReplacedBeforeItsDeliveryDoesNotReturnThroughAnyNode(Durability durability) {
         cluster = new VirtualCluster(NODES, FormatLevel.NEWEST);
         holdUpQueue(1);
         VersionId id = newId(Id.ON_TIME);
@@ -232,8 +247,9 @@ class RepeatedFastWritesTest {
         pass(3_000);
 
         writeFast(1, id, false);
+        writeFast(2, id, false);
 
-        assertEndsAs("B", id);
+        assertEndsAs("B");
     }
 
     /** A write with a lagging id leaves the one before it pending, and a third can replace it during its delivery. */

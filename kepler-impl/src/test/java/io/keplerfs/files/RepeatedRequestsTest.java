@@ -13,12 +13,12 @@ import io.keplerfs.Piece;
 import io.keplerfs.PreconditionFailedException;
 import io.keplerfs.PutOptions;
 import io.keplerfs.base.async.AsyncAppends;
+import io.keplerfs.base.async.ClientRequest;
+import io.keplerfs.base.async.Patience;
 import io.keplerfs.base.wire.FormatLevel;
 import io.keplerfs.base.wire.PushedStream;
-import io.keplerfs.cluster.register.Registers;
 import io.keplerfs.cluster.rpc.MessageKind;
 import io.keplerfs.sim.SimNetwork.Courier;
-import io.keplerfs.spi.RegisterKey;
 import io.keplerfs.values.NodeId;
 import io.keplerfs.values.VersionId;
 import java.io.ByteArrayInputStream;
@@ -27,6 +27,7 @@ import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
@@ -193,14 +194,20 @@ class RepeatedRequestsTest {
         appendOthers(MANY);
         restart(1, 2, 3);
         OptionalLong sentAt = OptionalLong.of(cluster.millis());
-        Supplier<CompletableFuture<FileInfo>> request =
-                () -> ((AsyncAppends) cluster.node(1).bucket())
-                        .appendAsync(
-                                KEY,
-                                new ByteArrayInputStream("paid;".getBytes(UTF_8)),
-                                options,
-                                AsyncAppends.Guard.OPEN,
-                                sentAt);
+        Patience client = new Patience() {
+            @Override
+            public boolean isOver() {
+                return false;
+            }
+
+            @Override
+            public Optional<ClientRequest> request() {
+                return Optional.of(new ClientRequest(options.version(), false, sentAt));
+            }
+        };
+        Supplier<CompletableFuture<FileInfo>> request = () -> ((AsyncAppends)
+                        client.bind(cluster.node(1).bucket()))
+                .appendAsync(KEY, new ByteArrayInputStream("paid;".getBytes(UTF_8)), options, AsyncAppends.Guard.OPEN);
         cluster.pass(Duration.ofSeconds(secondsOnTheWay));
 
         cluster.await(request.get());
@@ -458,25 +465,15 @@ class RepeatedRequestsTest {
     }
 
     @Test
-    void silentOwnersDoNotMakeARepetitionNew() {
+    void anOwnerThatHasMissedAnAppendDoesNotTakeItsRepetitionForNew() {
         NodeId third = cluster.node(3).id();
         put("start;");
         cluster.network.courier((from, to, kind) -> to.equals(third) ? Courier.LOST : 0);
         PutOptions options = firstAttempt();
         cluster.await(append(1, "paid;", options));
         appendOthers(20);
-        cluster.network.courier((from, to, kind) -> kind == MessageKind.RECALL ? Courier.LOST : 0);
+        cluster.network.courier((from, to, kind) -> 0);
 
-        RegisterKey register = cluster.await(cluster.node(3)
-                .cluster
-                .services()
-                .buckets
-                .registerOf(VirtualCluster.BUCKET, KEY, Duration.ofSeconds(1)));
-        assertThat(cluster.await(cluster.node(3)
-                        .parts
-                        .registers()
-                        .recall(register, options.version().orElseThrow(), Duration.ofSeconds(10))))
-                .isEqualTo(Registers.Recollection.REMEMBERED);
         assertDoneOrInDoubt(append(3, "paid;", options));
 
         assertThat(content()).isEqualTo("start;paid;" + ".".repeat(20));

@@ -76,8 +76,9 @@ class LayersTest {
             entry("backend.disk.directory", "DiskOptions PrivateFiles"),
             entry(
                     "cluster.register.value",
-                    "BallotWindow ChangeFunction ChangeResult HybridClock ListResult ReadResult RegisterValue SeenWrites Summary"
-                            + " SpaceUse WriteFateResult"),
+                    "BallotWindow ChangeFunction ChangeResult HybridClock Ledger ListResult ReadResult RegisterValue Summary"
+                            + " SpaceUse WriteFateResult WriteRequest"),
+            entry("cluster.register.level6", "SpentIds"),
             entry("cluster.view.policy", "Autopilot Candidacy DiskRules"),
             entry("cluster.view.release", "BackupDuty LevelStatus Release"),
             entry("cluster.repair.audit", "ManifestAudit PeriodicWalk Scrub VersionChunks"),

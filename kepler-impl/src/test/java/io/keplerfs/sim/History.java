@@ -57,6 +57,9 @@ final class History {
         /** The fencing token of the write, 0 for none. */
         long token;
 
+        /** Whether a proxy may repeat its request. */
+        boolean isProxied;
+
         Result result = Result.MAYBE;
 
         Call(Kind kind, VersionId id, String client, long called) {
@@ -148,6 +151,9 @@ final class History {
     private @Nullable VersionId after(Call call, VersionId state) {
         if (call.result == Result.REFUSED || call.kind == Kind.GET) {
             return call.seen != null && state.equals(shown(call.seen)) ? state : null;
+        }
+        if (call.isProxied && call.seen != null && !state.equals(shown(call.seen))) {
+            return null;
         }
         boolean may = switch (call.kind) {
             case PUT, ERASE, FENCED, GET -> true;

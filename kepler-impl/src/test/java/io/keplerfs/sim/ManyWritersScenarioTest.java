@@ -47,7 +47,7 @@ class ManyWritersScenarioTest {
 
     /** Only owner 1 accepts the write of node 4. That node stalls, while node 5 writes on at the other owners. */
     private static boolean isDoneAfterAStall(boolean isPut, boolean putsFollow) {
-        SimCluster cluster = new SimCluster();
+        SimCluster cluster = SimCluster.atLevelSix();
         cluster.put(5, 1);
         cluster.pass(Duration.ofMillis(5));
         cluster.network.cut(id(5), id(1));
@@ -74,7 +74,7 @@ class ManyWritersScenarioTest {
     }
 
     private static boolean appearsAlthoughItGaveWay() {
-        SimCluster cluster = new SimCluster();
+        SimCluster cluster = SimCluster.atLevelSix();
         cluster.put(5, 1);
         cluster.pass(Duration.ofMillis(5));
         cluster.network.courier((from, to, kind) -> to.equals(id(1))
@@ -104,7 +104,7 @@ class ManyWritersScenarioTest {
     }
 
     private static VersionId baseOfAWriteThroughAnOwnerThatIsBehind() {
-        SimCluster cluster = new SimCluster();
+        SimCluster cluster = SimCluster.atLevelSix();
         cluster.put(5, 1);
         cluster.network.courier((from, to, kind) -> to.equals(id(1)) ? Courier.LOST : 0);
         cluster.put(5, 2);
@@ -148,7 +148,7 @@ class ManyWritersScenarioTest {
     }
 
     private static VersionId currentAfterASharedAcceptWasBuiltOn() {
-        SimCluster cluster = new SimCluster();
+        SimCluster cluster = SimCluster.atLevelSix();
         int[] accepts = {0};
         cluster.network.courier((from, to, kind) ->
                 from.equals(id(4)) && kind == MessageKind.ACCEPT && accepts[0]++ / 3 == 1 && !to.equals(id(1))

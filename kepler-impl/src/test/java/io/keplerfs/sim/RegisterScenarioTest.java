@@ -53,7 +53,7 @@ class RegisterScenarioTest {
     }
 
     private static ChangeResult.Done retryOfAWriteThatWasBuiltOnTwice() {
-        SimCluster cluster = new SimCluster();
+        SimCluster cluster = SimCluster.atLevelSix();
         Set<MessageKind> accept = Set.of(MessageKind.ACCEPT);
         cluster.network.courier(only(accept, 1));
         assertThat(cluster.await(cluster.buildLater(4, 1, SHORT))).isInstanceOf(ChangeResult.Indeterminate.class);
@@ -76,7 +76,7 @@ class RegisterScenarioTest {
     /** Owners 1 and 2 accept the first write under different ballots. They remember it just as if it had been chosen. */
     @Test
     void theLoserOfTwoCreationsStaysInDoubtIfAMajorityRemembersIt() {
-        SimCluster cluster = new SimCluster();
+        SimCluster cluster = SimCluster.atLevelSix();
         ChangeFunction create =
                 current -> current.absent() ? SimCluster.written(1) : new ChangeFunction.Refuse("it exists");
         CompletableFuture<ChangeResult> loser = cluster.at(4).change(KEY, version(1), false, create, false, TIMEOUT);
@@ -117,7 +117,7 @@ class RegisterScenarioTest {
     }
 
     private static ChangeResult repetitionOfAForgottenWriteWithAnIdAhead() {
-        SimCluster cluster = new SimCluster();
+        SimCluster cluster = SimCluster.atLevelSix();
         long ahead =
                 cluster.node(4).process().wallMillis() + Duration.ofMinutes(30).toMillis();
         VersionId id = VersionId.notBefore(ahead, 1);
@@ -156,7 +156,7 @@ class RegisterScenarioTest {
         ChangeFunction change = unconditional
                 ? ChangeFunction.overwriteWith(new byte[] {1})
                 : current -> new ChangeFunction.Write(new byte[] {1}, false);
-        SimCluster cluster = new SimCluster();
+        SimCluster cluster = SimCluster.atLevelSix();
         cluster.pass(Duration.ofSeconds(2));
         assertThat(cluster.await(cluster.at(4).change(KEY, version(1), true, change, false, TIMEOUT)))
                 .isInstanceOf(ChangeResult.Done.class);
@@ -314,7 +314,7 @@ class RegisterScenarioTest {
      * owners 2 and 4 merge first from 2 and then from 1. One reader asks these two, the next one 3 and 4.
      */
     private static List<VersionId> readsAfterTwoUnfinishedWrites(PlantedBugs bugs) {
-        SimCluster cluster = new SimCluster(bugs);
+        SimCluster cluster = SimCluster.atLevelSix(bugs);
         cluster.put(1, 1);
         cluster.pass(Duration.ofMillis(20));
         cluster.network.courier((from, to, kind) -> to.equals(id(2)) && kind == MessageKind.ACCEPT ? 0 : Courier.LOST);
@@ -395,7 +395,7 @@ class RegisterScenarioTest {
      * them.
      */
     private static VersionId readAfterASlowMove(PlantedBugs bugs) {
-        SimCluster cluster = new SimCluster(bugs);
+        SimCluster cluster = SimCluster.atLevelSix(bugs);
         cluster.put(1, 1);
         cluster.pass(Duration.ofMillis(20));
         cluster.node(3).ownership().enter(SimOwnership.BOTH);

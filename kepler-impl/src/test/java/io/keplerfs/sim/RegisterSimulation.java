@@ -1,5 +1,6 @@
 package io.keplerfs.sim;
 
+import io.keplerfs.base.async.Thresholds;
 import io.keplerfs.cluster.register.value.RegisterValue;
 import io.keplerfs.sim.History.Call;
 import io.keplerfs.sim.History.Kind;
@@ -72,6 +73,26 @@ final class RegisterSimulation {
             List.of(Kind.PUT, Kind.PUT, Kind.PUT, Kind.GET),
             List.of(Kind.PUT, Kind.PUT, Kind.PUT, Kind.ERASE, Kind.BUILD, Kind.SWAP, Kind.GET));
 
+    /** What the cluster has to let a write happen once. */
+    enum Level {
+        SIX(SimOwnership.NEVER),
+        /** Level 7 begins with the move. */
+        RISING(SimOwnership.BOTH),
+        SEVEN(SimOwnership.OLD),
+        /** Level 7 with short ledgers, and with a proxy that repeats requests. */
+        PROXIED(SimOwnership.OLD);
+
+        private final long ledgersFrom;
+
+        Level(long ledgersFrom) {
+            this.ledgersFrom = ledgersFrom;
+        }
+
+        static Level ofSeed(long seed) {
+            return values()[(int) Math.floorMod(seed, 4L)];
+        }
+    }
+
     private final SimLoop loop;
     private final SplittableRandom random;
     private final History history = new History();
@@ -92,30 +113,35 @@ final class RegisterSimulation {
         this(seed, moves, bugs, false);
     }
 
+    RegisterSimulation(long seed, boolean moves, Level level) {
+        this(seed, moves, PlantedBugs.NONE, false, false, level);
+    }
+
     /**
      * @param removesTombstones whether tombstones are removed after seconds, while clients delete and create all the
      *     time
      */
     RegisterSimulation(long seed, boolean moves, PlantedBugs bugs, boolean removesTombstones) {
-        this(seed, moves, bugs, removesTombstones, false);
+        this(seed, moves, bugs, removesTombstones, false, removesTombstones ? Level.ofSeed(seed) : Level.SIX);
     }
 
     /**
-     * Gives three nodes three clients each, at format level 2. So writes take turns, share accepts and give way to other nodes. The
-     * other runs are at level 1, but for half of those that remove tombstones.
+     * Gives three nodes three clients each. So writes take turns, share accepts and give way to other nodes.
      */
     static RegisterSimulation crowded(long seed, boolean moves) {
-        return new RegisterSimulation(seed, moves, PlantedBugs.NONE, false, true);
+        return new RegisterSimulation(seed, moves, PlantedBugs.NONE, false, true, Level.ofSeed(seed));
     }
 
-    private RegisterSimulation(long seed, boolean moves, PlantedBugs bugs, boolean removesTombstones, boolean crowded) {
+    private RegisterSimulation(
+            long seed, boolean moves, PlantedBugs bugs, boolean removesTombstones, boolean crowded, Level level) {
         this.loop = new SimLoop(seed);
         this.random = loop.fork();
         this.moves = moves;
         List<NodeId> ids = IntStream.rangeClosed(1, NODES)
                 .mapToObj(i -> new NodeId(new UUID(0, i)))
                 .toList();
-        this.script = new SimOwnership.Script(key, ids.subList(0, 3), ids.subList(moves ? 1 : 0, moves ? 4 : 3), bugs);
+        this.script = new SimOwnership.Script(
+                key, ids.subList(0, 3), ids.subList(moves ? 1 : 0, moves ? 4 : 3), bugs, level.ledgersFrom);
         this.paceMillis = pick(3, 10, 40);
         this.swarm = Trouble.draw(random);
         this.removesTombstones = removesTombstones;
@@ -128,7 +154,10 @@ final class RegisterSimulation {
                 new Weather(pick(0, 0.05, 0.2, 0.3), pick(0, 0.1), paceMillis, chosen(Trouble.REPLAY) ? 0.05 : 0));
         long maxSyncNanos = (long) (pick(0.1, 2, 20) * 1e6);
         Duration roundTimeout = Duration.ofNanos((long) (paceMillis * 2.5e6) + 2 * maxSyncNanos);
-        SimNode.World world = new SimNode.World(loop, network, script, roundTimeout);
+        Thresholds thresholds = level == Level.PROXIED
+                ? Thresholds.PRODUCTION.withLedgerEntries((int) pick(1, 3, 128))
+                : Thresholds.PRODUCTION;
+        SimNode.World world = new SimNode.World(loop, network, script, roundTimeout, thresholds);
         double skewMillis = pick(0, 30, 100, 600);
         int operations = (int) (crowded ? pick(2, 3) : pick(3, 4, 5));
         List<List<Kind>> mixes = removesTombstones ? DELETES : crowded && random.nextBoolean() ? OVERWRITES : MIXES;
@@ -142,6 +171,9 @@ final class RegisterSimulation {
                 SimClient client = new SimClient(loop, node, key, history, mix, operations, paceMillis);
                 if (crowded) {
                     client.numbered(number).crowding();
+                }
+                if (level == Level.PROXIED) {
+                    client.behindProxy(nodes);
                 }
                 clients.add(removesTombstones ? client.slow(tombstoneAge.toMillis()) : client);
             }

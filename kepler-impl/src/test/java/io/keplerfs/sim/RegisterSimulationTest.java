@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.keplerfs.sim.History.Result;
 import io.keplerfs.sim.PlantedBugs.TransferBug;
+import io.keplerfs.sim.RegisterSimulation.Level;
 import io.keplerfs.sim.SimStore.DiskBug;
 import io.keplerfs.sim.recorded.RecordedSeeds;
 import java.util.List;
@@ -34,14 +35,14 @@ class RegisterSimulationTest {
     @Tag("promise")
     @Tag("seeds")
     void registersAreLinearizableUnderLossDelayDuplicationSkewCrashesAndPartitions() {
-        runAll("resting", seed -> new RegisterSimulation(seed, false, PlantedBugs.NONE));
+        runAll("resting", seed -> new RegisterSimulation(seed, false, Level.ofSeed(seed)));
     }
 
     @Test
     @Tag("promise")
     @Tag("seeds")
     void registersStayLinearizableWhileTheyMoveToNewOwners() {
-        runAll("moving", seed -> new RegisterSimulation(seed, true, PlantedBugs.NONE));
+        runAll("moving", seed -> new RegisterSimulation(seed, true, Level.ofSeed(seed)));
     }
 
     @Test
@@ -49,6 +50,13 @@ class RegisterSimulationTest {
     @Tag("seeds")
     void registersStayLinearizableWhileWritesTakeTurnsShareAcceptsAndGiveWay() {
         runAll("crowded", seed -> RegisterSimulation.crowded(seed, seed % 3 == 2));
+    }
+
+    @Test
+    @Tag("promise")
+    @Tag("seeds")
+    void aRepeatedRequestRunsOnceAndGetsItsFirstAnswer() {
+        runAll("repeated", seed -> new RegisterSimulation(seed, seed % 2 == 1, Level.PROXIED));
     }
 
     private static void runAll(String name, LongFunction<RegisterSimulation> ofSeed) {

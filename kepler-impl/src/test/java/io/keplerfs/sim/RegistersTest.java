@@ -48,7 +48,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 class RegistersTest {
     private static final Duration SHORT = Duration.ofMillis(300);
 
-    private final SimCluster cluster = new SimCluster();
+    private SimCluster cluster = new SimCluster();
 
     private Done done(ChangeResult result) {
         assertThat(result).isInstanceOf(Done.class);
@@ -244,13 +244,14 @@ class RegistersTest {
         cluster.put(4, 1);
         cluster.put(5, 2);
 
-        assertThat(put(4, 1, true, false, TIMEOUT)).isInstanceOf(Indeterminate.class);
+        assertThat(done(put(4, 1, true, false, TIMEOUT)).superseded()).isTrue();
         assertThat(cluster.read(4).id()).isEqualTo(version(2));
     }
 
     /** That version names older ones, which were written in the other cluster. They tell nothing about the writes here. */
     @Test
-    void aRetryOfAnOverwrittenWriteDoesNotReplaceAVersionOfAFormerCluster() {
+    void aRetryOfAnOverwrittenWriteDoesNotReplaceAVersionOfAFormerClusterAtLevelSix() {
+        cluster = SimCluster.atLevelSix();
         VersionId write = VersionId.notBefore(cluster.node(4).wallMillis(), 1);
         ChangeFunction change = ChangeFunction.overwriteWith(bytes("first"));
         done(cluster.await(cluster.at(4).change(KEY, write, false, change, false, TIMEOUT)));
@@ -295,7 +296,8 @@ class RegistersTest {
     }
 
     @Test
-    void aRetryIsNotInDoubtBecauseOfWritesForgottenBeforeItsTime() {
+    void aRetryIsNotInDoubtBecauseOfWritesForgottenBeforeItsTimeAtLevelSix() {
+        cluster = SimCluster.atLevelSix();
         for (int i = 1; i <= MORE_THAN_OWNERS_REMEMBER; i++) {
             build(4, i);
         }
@@ -308,7 +310,8 @@ class RegistersTest {
     }
 
     @Test
-    void aRetryOfAWriteThatWasForgottenSinceIsInDoubt() {
+    void aRetryOfAWriteThatWasForgottenSinceIsInDoubtAtLevelSix() {
+        cluster = SimCluster.atLevelSix();
         VersionId timed = versionNow(4);
         done(put(4, timed, false));
         for (int i = 1; i <= MORE_THAN_OWNERS_REMEMBER; i++) {
@@ -440,8 +443,10 @@ class RegistersTest {
         cluster.swap(4, 1, 2);
         assertThat(fate(1)).isEqualTo(Fate.SUPERSEDED);
         cluster.put(4, 3);
+        assertThat(fate(1)).isEqualTo(Fate.SUPERSEDED);
+        IntStream.rangeClosed(4, 200).forEach(number -> cluster.put(4, number));
         assertThat(fate(1)).isEqualTo(Fate.PERHAPS);
-        assertThat(cluster.read(4).id()).isEqualTo(version(3));
+        assertThat(cluster.read(4).id()).isEqualTo(version(200));
     }
 
     @Test

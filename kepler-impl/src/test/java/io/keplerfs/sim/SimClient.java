@@ -2,8 +2,12 @@ package io.keplerfs.sim;
 
 import com.google.common.primitives.Bytes;
 import io.keplerfs.UnavailableException;
+import io.keplerfs.base.async.ClientRequest;
 import io.keplerfs.base.async.CompletionFailures;
 import io.keplerfs.base.async.Patience;
+import io.keplerfs.base.ids.SlotId;
+import io.keplerfs.base.wire.WireReader;
+import io.keplerfs.base.wire.WireWriter;
 import io.keplerfs.cluster.register.Registers;
 import io.keplerfs.cluster.register.Terms;
 import io.keplerfs.cluster.register.WriteRoute;
@@ -22,6 +26,7 @@ import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.SplittableRandom;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
@@ -47,6 +52,13 @@ final class SimClient {
     private boolean triesAgain = true;
     private boolean crowds;
     private long number = 1;
+
+    /** The nodes at which a proxy may repeat a request. Empty without a proxy. */
+    private List<? extends SimHost> proxied = List.of();
+
+    /** Empty if the last request has no definite outcome. */
+    private Optional<SlotId> slot = Optional.empty();
+
     private int made;
     private VersionId lastSeen = RegisterValue.NONE.id();
 
@@ -92,6 +104,12 @@ final class SimClient {
         return this;
     }
 
+    /** Makes most ids in slots, and sends every other write through a proxy, which repeats it at any of these nodes at any later time. */
+    SimClient behindProxy(List<? extends SimHost> nodes) {
+        proxied = nodes;
+        return this;
+    }
+
     boolean isFinished() {
         return left == 0;
     }
@@ -116,7 +134,14 @@ final class SimClient {
         } else if (kind == Kind.FENCED) {
             call.token = random.nextLong(1, MOST_TOKENS);
         }
+        call.isProxied = kind != Kind.GET && !proxied.isEmpty() && random.nextBoolean();
+        for (int copies = call.isProxied ? random.nextInt(4) : 0; copies > 0; copies--) {
+            loop.after((long) (Math.pow(random.nextDouble(), 3) * 200 * paceMillis * 1e6), () -> sendCopy(call));
+        }
         Runnable then = () -> {
+            if (!proxied.isEmpty()) {
+                slot = SlotId.of(id).filter(used -> call.result != Result.MAYBE).flatMap(SlotId::next);
+            }
             left--;
             loop.after((long) (random.nextDouble(0.1, thinkMillis) * 1e6), this::next);
         };
@@ -130,6 +155,11 @@ final class SimClient {
     /** Makes an id. Every other id carries a time, from a client with a clock a little behind or ahead of its node's. */
     private VersionId newId() {
         long mine = node.id().uuid().getLeastSignificantBits() * 1000 + ++made;
+        if (!proxied.isEmpty() && random.nextInt(4) > 0) {
+            long aheadMillis = random.nextInt(4) == 0 ? random.nextLong(-300, 5_000) : 0;
+            return slot.orElseGet(() -> SlotId.first(random.nextLong()))
+                    .at(SimLoop.EPOCH_MILLIS + loop.nowNanos() / 1_000_000 + aheadMillis);
+        }
         return crowds || made % 2 == 0
                 ? VersionId.notBefore(node.wallMillis() + made * 37 % 400 - 300, number << 32 | mine)
                 : new VersionId(new UUID(number, mine));
@@ -185,11 +215,11 @@ final class SimClient {
 
     private void change(Call call, boolean again, Runnable then) {
         Duration timeout = timeout();
-        ChangeFunction change = crowds && call.kind != Kind.SWAP ? likelyToWrite(change(call)) : change(call);
+        ChangeFunction change = changeOf(call);
         boolean all = random.nextInt(8) == 0;
         long tried = loop.nowNanos();
         WriteRoute route = crowds && random.nextInt(3) == 0 ? givingWay() : WriteRoute.HERE;
-        Terms terms = new Terms(again, all, BallotWindow.ANY, Patience.ENDLESS, route, timeout);
+        Terms terms = new Terms(again, all, BallotWindow.ANY, patienceOf(call, again), route, timeout);
         Function<Registers, CompletableFuture<ChangeResult>> write =
                 registers -> registers.change(key, call.id, change, terms);
         onNode(write, outcome -> {
@@ -197,12 +227,108 @@ final class SimClient {
             int choice = triesAgain ? random.nextInt(3) : 2;
             if (call.result == Result.MAYBE && choice == 0) {
                 later(() -> change(call, true, then));
-            } else if (call.result == Result.MAYBE && choice == 1) {
+            } else if (call.result == Result.MAYBE && choice == 1 && !call.isProxied) {
                 later(() -> settle(call, then));
             } else {
                 then.run();
             }
         });
+    }
+
+    private void sendCopy(Call call) {
+        Registers registers = proxied.get(random.nextInt(proxied.size())).registers();
+        if (registers != null) {
+            Terms terms =
+                    new Terms(false, false, BallotWindow.ANY, patienceOf(call, false), WriteRoute.HERE, timeout());
+            registers.change(key, call.id, changeOf(call), terms).thenAccept(outcome -> takeFirstAnswer(call, outcome));
+        }
+    }
+
+    private static Patience patienceOf(Call call, boolean isRetry) {
+        return call.isProxied
+                ? patienceOf(new ClientRequest(Optional.of(call.id), isRetry, OptionalLong.empty()))
+                : Patience.ENDLESS;
+    }
+
+    /** That of a client which never gives up. */
+    static Patience patienceOf(ClientRequest client) {
+        return new Patience() {
+            @Override
+            public boolean isOver() {
+                return false;
+            }
+
+            @Override
+            public Optional<ClientRequest> request() {
+                return Optional.of(client);
+            }
+        };
+    }
+
+    private ChangeFunction changeOf(Call call) {
+        ChangeFunction change = crowds && call.kind != Kind.SWAP ? likelyToWrite(change(call)) : change(call);
+        return call.isProxied ? tellingItsBase(change) : change;
+    }
+
+    /** Keeps the id of the value on which it has decided as its outcome, which is also the reason of its refusal. */
+    private static ChangeFunction tellingItsBase(ChangeFunction change) {
+        return new ChangeFunction() {
+            private VersionId base = VersionId.NONE;
+
+            @Override
+            public Decision apply(RegisterValue current) {
+                base = current.id();
+                return change.apply(current) instanceof Write write ? write : new Refuse(base.toString());
+            }
+
+            @Override
+            public Optional<byte[]> outcomeOf(Decision decision) {
+                return Optional.of(new WireWriter().version(base).toBytes());
+            }
+
+            @Override
+            public Decision refusedBefore(byte[] outcome) {
+                return new Refuse(new WireReader(outcome).version().toString());
+            }
+
+            @Override
+            public boolean needsCurrent() {
+                return change.needsCurrent();
+            }
+
+            @Override
+            public boolean isLikelyToWrite() {
+                return change.isLikelyToWrite();
+            }
+
+            @Override
+            public boolean keepsMostBytes() {
+                return change.keepsMostBytes();
+            }
+        };
+    }
+
+    /** All definite answers to one request must be the same. The others say nothing, because a copy may still run. */
+    private void takeFirstAnswer(Call call, @Nullable ChangeResult outcome) {
+        Result result = outcome instanceof ChangeResult.Done
+                ? Result.DONE
+                : outcome instanceof ChangeResult.Refused ? Result.REFUSED : Result.MAYBE;
+        Optional<VersionId> base = outcome instanceof ChangeResult.Done done
+                ? done.outcomeOf(call.id).map(bytes -> new WireReader(bytes).version())
+                : Optional.ofNullable(outcome)
+                        .filter(ChangeResult.Refused.class::isInstance)
+                        .map(refused -> VersionId.parse(refused.reason()));
+        if (result == Result.MAYBE) {
+            return;
+        } else if (call.result == Result.MAYBE) {
+            call.end(result, loop.nowNanos());
+        }
+        if (call.result != result
+                || (call.seen != null && !base.orElse(call.seen).equals(call.seen))) {
+            history.violation("two answers: " + call + " and then " + result + " on " + base);
+        }
+        call.seen = base.orElse(call.seen);
+        lastSeen = result == Result.DONE ? call.id : base.orElseThrow();
     }
 
     static ChangeFunction likelyToWrite(ChangeFunction change) {
@@ -266,7 +392,9 @@ final class SimClient {
     }
 
     private void take(Call call, @Nullable ChangeResult outcome, long tried) {
-        if (outcome instanceof ChangeResult.Done done) {
+        if (call.isProxied) {
+            takeFirstAnswer(call, outcome);
+        } else if (outcome instanceof ChangeResult.Done done) {
             call.end(Result.DONE, loop.nowNanos());
             if (!done.superseded()) {
                 call.time = done.value().time();

@@ -61,6 +61,20 @@ final class SimCluster {
         pass(Duration.ofMillis(10));
     }
 
+    /** A cluster without ledgers. */
+    static SimCluster atLevelSix(PlantedBugs bugs) {
+        return withLedgersFrom(SimOwnership.NEVER, bugs);
+    }
+
+    static SimCluster atLevelSix() {
+        return atLevelSix(PlantedBugs.NONE);
+    }
+
+    static SimCluster withLedgersFrom(long stage, PlantedBugs bugs) {
+        return new SimCluster(
+                new SimOwnership.Script(KEY, List.of(id(1), id(2), id(3)), List.of(id(2), id(3), id(4)), bugs, stage));
+    }
+
     static NodeId id(int node) {
         return new NodeId(new UUID(0, node));
     }

@@ -1,5 +1,6 @@
 package io.keplerfs.sim;
 
+import io.keplerfs.base.async.Thresholds;
 import io.keplerfs.cluster.register.AcceptorServer;
 import io.keplerfs.cluster.register.DamagedRegisters;
 import io.keplerfs.cluster.register.OwnerSets;
@@ -19,7 +20,16 @@ import org.jspecify.annotations.Nullable;
 /** A node of the register simulation. Its disk survives restarts. */
 final class SimNode implements SimHost {
     /** What all nodes of a run share. */
-    record World(SimLoop loop, SimNetwork network, SimOwnership.Script script, Duration roundTimeout) {}
+    record World(
+            SimLoop loop,
+            SimNetwork network,
+            SimOwnership.Script script,
+            Duration roundTimeout,
+            Thresholds thresholds) {
+        World(SimLoop loop, SimNetwork network, SimOwnership.Script script, Duration roundTimeout) {
+            this(loop, network, script, roundTimeout, Thresholds.PRODUCTION);
+        }
+    }
 
     private final World world;
     private final NodeId id;
@@ -38,7 +48,7 @@ final class SimNode implements SimHost {
         this.id = id;
         this.skewMillis = skewMillis;
         this.store = store;
-        this.process = new SimProcess(world.loop(), skewMillis).founding();
+        this.process = new SimProcess(world.loop(), skewMillis, world.thresholds()).founding();
         this.ownership = boot();
         this.tombstones = tombstones(ownership);
     }
@@ -108,7 +118,7 @@ final class SimNode implements SimHost {
     void restart() {
         if (process.isDead()) {
             world.loop().note("restart " + id);
-            process = new SimProcess(world.loop(), skewMillis);
+            process = new SimProcess(world.loop(), skewMillis, world.thresholds());
             // A real node that crashed before it stored the time of the cluster learns it again from a view.
             store.whileStarting(() -> store.read(tables -> tables.setting("clock"))
                     .thenAccept(stored -> {

@@ -1,6 +1,7 @@
 package io.keplerfs.sim;
 
 import io.keplerfs.base.async.Loop;
+import io.keplerfs.base.wire.FormatLevel;
 import io.keplerfs.base.wire.WireReader;
 import io.keplerfs.base.wire.WireWriter;
 import io.keplerfs.cluster.register.Acceptor;
@@ -36,8 +37,19 @@ final class SimOwnership implements OwnerLookup, OwnershipStageGate {
 
     private static final Duration PULL_TIMEOUT = Duration.ofMillis(200);
 
-    /** The owners of the register before and after the move, and the planted bugs. */
-    record Script(RegisterKey key, List<NodeId> before, List<NodeId> after, PlantedBugs bugs) {
+    /** The stage in which the cluster never gets ledgers. */
+    static final long NEVER = Long.MAX_VALUE;
+
+    /**
+     * The owners of the register before and after the move, and the planted bugs.
+     *
+     * @param ledgersFrom the first stage with format level 7
+     */
+    record Script(RegisterKey key, List<NodeId> before, List<NodeId> after, PlantedBugs bugs, long ledgersFrom) {
+        Script(RegisterKey key, List<NodeId> before, List<NodeId> after, PlantedBugs bugs) {
+            this(key, before, after, bugs, OLD);
+        }
+
         OwnerSets at(long stage) {
             if (stage == BOTH && !bugs.has(TransferBug.OLD_MAJORITY_ONLY)) {
                 return new OwnerSets(new UUID(0, 0), stage, List.of(before, after));
@@ -196,6 +208,11 @@ final class SimOwnership implements OwnerLookup, OwnershipStageGate {
     @Override
     public OwnerSets ownersOf(RegisterKey key) {
         return script.at(known);
+    }
+
+    @Override
+    public FormatLevel level() {
+        return known >= script.ledgersFrom() ? FormatLevel.SEVEN : FormatLevel.SIX;
     }
 
     @Override

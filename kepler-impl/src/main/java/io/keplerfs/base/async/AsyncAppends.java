@@ -4,7 +4,6 @@ import io.keplerfs.FileInfo;
 import io.keplerfs.ForbiddenException;
 import io.keplerfs.PutOptions;
 import java.io.InputStream;
-import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 
 /** A bucket of this node, which can run {@link io.keplerfs.Bucket#append} without a thread that waits for it. */
@@ -17,12 +16,4 @@ public interface AsyncAppends {
     }
 
     CompletableFuture<FileInfo> appendAsync(String key, InputStream content, PutOptions options, Guard guard);
-
-    /**
-     * Appends for a request that may say when it was sent, because its id can be much older.
-     *
-     * @param sentAtMillis in the time of the cluster, or 0 if the sender does not know that time. If it is empty, the time in the id counts
-     */
-    CompletableFuture<FileInfo> appendAsync(
-            String key, InputStream content, PutOptions options, Guard guard, OptionalLong sentAtMillis);
 }

@@ -11,16 +11,36 @@ package io.keplerfs.base.async;
  * @param longQueue number of queued copies from which repair adds no more
  * @param fullQueue number of tasks from which those for absent nodes are dropped
  * @param directChunks most chunks that a manifest lists itself, without index chunks
+ * @param ledgerEntries most entries of each kind in the ledger of a register
  */
-public record Thresholds(int pageRows, int longBacklog, int longQueue, int fullQueue, int directChunks) {
+public record Thresholds(
+        int pageRows, int longBacklog, int longQueue, int fullQueue, int directChunks, int ledgerEntries) {
     /** Lowers nothing. */
     public static final Thresholds PRODUCTION = new Thresholds(
             Integer.MAX_VALUE, Integer.MAX_VALUE, Integer.MAX_VALUE, Integer.MAX_VALUE, Integer.MAX_VALUE);
 
     public Thresholds {
-        if (pageRows < 2 || longBacklog < 1 || longQueue < 1 || fullQueue < 1 || directChunks < 1) {
+        if (pageRows < 2
+                || longBacklog < 1
+                || longQueue < 1
+                || fullQueue < 1
+                || directChunks < 1
+                || ledgerEntries < 1) {
             throw new IllegalArgumentException("a page needs 2 rows, and each other threshold must be positive");
         }
+    }
+
+    /** Leaves the ledgers as they are. */
+    public Thresholds(int pageRows, int longBacklog, int longQueue, int fullQueue, int directChunks) {
+        this(pageRows, longBacklog, longQueue, fullQueue, directChunks, Integer.MAX_VALUE);
+    }
+
+    public Thresholds withLedgerEntries(int most) {
+        return new Thresholds(pageRows, longBacklog, longQueue, fullQueue, directChunks, most);
+    }
+
+    public int ledgerEntries(int usual) {
+        return Math.min(usual, ledgerEntries);
     }
 
     public int pageRows(int usual) {

@@ -69,6 +69,18 @@ public final class WireReader {
         throw new MalformedMessageException("uint has more than 5 bytes");
     }
 
+    public long ulong() {
+        long value = 0;
+        for (int shift = 0; shift < 63; shift += 7) {
+            int group = u8();
+            value |= (long) (group & 0x7f) << shift;
+            if (group < 0x80) {
+                return value;
+            }
+        }
+        throw new MalformedMessageException("ulong has more than 9 bytes");
+    }
+
     public long int64() {
         need(Long.BYTES);
         return bytes.getLong();

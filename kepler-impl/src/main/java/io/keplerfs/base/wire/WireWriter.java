@@ -63,6 +63,19 @@ public final class WireWriter {
         return u8(rest);
     }
 
+    /** As {@link #uint}, for numbers of up to 63 bits. */
+    public WireWriter ulong(long value) {
+        if (value < 0) {
+            throw new IllegalArgumentException("ulong cannot be " + value);
+        }
+        long rest = value;
+        while (rest >= 0x80) {
+            u8((int) (rest & 0x7f) | 0x80);
+            rest >>>= 7;
+        }
+        return u8((int) rest);
+    }
+
     public WireWriter int64(long value) {
         room(Long.BYTES);
         for (int shift = 56; shift >= 0; shift -= 8) {

@@ -2,10 +2,11 @@ package io.keplerfs.cluster.register;
 
 import io.keplerfs.cluster.register.RegisterAnswer.Accepted;
 import io.keplerfs.cluster.register.RegisterAnswer.Found;
+import io.keplerfs.cluster.register.RegisterAnswer.Horizons;
 import io.keplerfs.cluster.register.RegisterAnswer.Promised;
 import io.keplerfs.cluster.register.RegisterAnswer.Refused;
 import io.keplerfs.cluster.register.value.Delta;
-import io.keplerfs.cluster.register.value.HybridClock;
+import io.keplerfs.cluster.register.value.Ledger;
 import io.keplerfs.cluster.register.value.RegisterValue;
 import io.keplerfs.cluster.register.value.WriteHistory;
 import io.keplerfs.spi.Ballot;
@@ -14,6 +15,7 @@ import io.keplerfs.spi.RegisterRow;
 import io.keplerfs.values.VersionId;
 import java.util.Arrays;
 import java.util.Optional;
+import java.util.function.LongSupplier;
 
 /**
  * Answers the messages of Paxos for one register (CASPaxos). Each method is a function from a row to a row, without
@@ -57,6 +59,64 @@ public final class Acceptor {
                         history.fence()));
     }
 
+    /** The answer of a promise at format level 7, without the promise. */
+    static Promised look(RegisterRow row, LongSupplier floorMillis) {
+        WriteHistory history = WriteHistory.decode(row.memory());
+        return new Promised(
+                row.accepted(),
+                !history.inherited(),
+                row.value(),
+                false,
+                0,
+                history.fence(),
+                horizons(row, floorMillis));
+    }
+
+    /** As {@link #prepare}, at format level 7. */
+    static Step promise(RegisterRow row, Ballot ballot, LongSupplier floorMillis) {
+        return ballot.compareTo(highestBallot(row)) <= 0
+                ? refuse(row)
+                : Step.to(promising(row, ballot), look(row, floorMillis));
+    }
+
+    private static RegisterRow promising(RegisterRow row, Ballot ballot) {
+        return new RegisterRow(row.key(), ballot, row.accepted(), row.value(), row.memory(), row.listedBytes());
+    }
+
+    /** A register that has lost its tombstone starts from the floor, and a first value knows nothing of that. */
+    private static Horizons horizons(RegisterRow row, LongSupplier floorMillis) {
+        if (!RegisterValue.headOf(row.value()).mayHideOthers()) {
+            return Horizons.NONE;
+        }
+        return new Horizons(
+                floorMillis.getAsLong(),
+                row.value().length == 0 ? 0 : WriteHistory.decode(row.memory()).latestMillis());
+    }
+
+    /**
+     * Refuses a first value unless this owner has no row. So it can replace no value here, also if it comes as a late accept. A repeated
+     * accept is left to {@link #accept}.
+     */
+    static Optional<Step> refuseIfOccupied(
+            RegisterRow row, Ballot ballot, RegisterValue first, LongSupplier floorMillis) {
+        if (row.accepted().equals(ballot)
+                || (BallotFloor.isUntouched(row)
+                        && (row.promised().isZero()
+                                || floorMillis.getAsLong() < first.ledger().latestMillis()))) {
+            return Optional.empty();
+        }
+        RegisterValue own = RegisterValue.headOf(row.value());
+        // A later value that has seen a chosen first value has its entry.
+        boolean isOccupied = row.accepted().compareTo(ballot) < 0
+                || own.isFirstValue()
+                || first.ledger().entries().stream()
+                        .allMatch(entry -> own.ledger().judge(entry) == Ledger.Verdict.NEW);
+        // A row without a file can be removed. The promise then raises the floor, which refuses a copy of this accept.
+        boolean promises = !row.live() && ballot.compareTo(highestBallot(row)) > 0;
+        RegisterRow next = promises ? promising(row, ballot) : row;
+        return Optional.of(new Step(next, promises, new Refused(highestBallot(next), row.accepted(), isOccupied)));
+    }
+
     /**
      * Accepts the value unless a newer ballot is promised or accepted. The same accept again gives the same success, so
      * an accept can be repeated, or handed over by anti-entropy, any number of times.
@@ -71,7 +131,10 @@ public final class Acceptor {
     static Step accept(RegisterRow row, Ballot ballot, Ballot next, RegisterValue value, byte[] encoded) {
         WriteHistory history = WriteHistory.decode(row.memory());
         if (ballot.compareTo(row.promised()) >= 0 && ballot.compareTo(row.accepted()) > 0) {
-            byte[] voted = history.voted(value).encode();
+            byte[] voted = (value.hasLedger()
+                            ? WriteHistory.of(value, false)
+                            : hiding(history.voted(value), row.value()))
+                    .encode();
             return Step.to(
                     new RegisterRow(
                             row.key(), later(ballot, next), ballot, encoded, voted, RegisterValue.listedBytes(encoded)),
@@ -90,6 +153,23 @@ public final class Acceptor {
                 : Step.none(row, new Accepted());
     }
 
+    /** Keeps the horizon of a value that gives way to one which may not have seen it. The history itself covers those without a ledger. */
+    private static WriteHistory hiding(WriteHistory history, byte[] replaced) {
+        RegisterValue hidden = RegisterValue.headOf(replaced);
+        return hidden.hasLedger() ? history.hiding(hidden.ledger().latestMillis()) : history;
+    }
+
+    /**
+     * As {@link #addsNothing}, for a base that may hide others. An older value of this owner may be among those, and only a prepare round
+     * would add it to the ledger.
+     */
+    static boolean hasNothingHidden(
+            RegisterRow row, Ballot ballot, Ballot base, RegisterValue value, LongSupplier floorMillis) {
+        return row.accepted().equals(ballot)
+                || ((row.accepted().isZero() || row.accepted().equals(base))
+                        && value.ledger().covers(horizons(row, floorMillis).latestMillis()));
+    }
+
     /**
      * Whether the promise of this owner would have told the proposer nothing new: no later value than the one it has built on, no
      * higher token, and no earlier attempt. Then an accept can stand for that promise too. A repeated accept is left to {@link #accept}.
@@ -99,20 +179,7 @@ public final class Acceptor {
         return row.accepted().equals(ballot)
                 || (row.accepted().compareTo(base) <= 0
                         && history.fence() <= value.fence()
-                        && !history.remembers(value.id()));
-    }
-
-    /**
-     * Whether an accept would succeed although its write may have skipped the prepare round, as a young unconditional one does.
-     *
-     * @param onOwnPromise whether only the proposer's own node has promised the ballot
-     */
-    static boolean mayLackPrepare(RegisterRow row, Ballot ballot, boolean onOwnPromise, RegisterValue value) {
-        long age =
-                ballot.time() - HybridClock.stamp(value.id().notBeforeMillis().orElse(0));
-        return (onOwnPromise || value.overwrittenAt() == ballot.time())
-                && Math.abs(age) <= HybridClock.stamp(Registers.NEW.toMillis())
-                && ballot.compareTo(highestBallot(row)) > 0;
+                        && (value.hasLedger() || !history.remembers(value.id())));
     }
 
     /** Refuses a write that this owner has accepted before. It promises a higher ballot, so a late accept gets an ordinary refusal. */
@@ -159,7 +226,8 @@ public final class Acceptor {
      *   <li>The new owner takes over the promise. A single old owner may have accepted a write that was prepared there.
      *       No lower ballot may win among the new owners while that write can still surface. So the new owner
      *       also gives up its vote for a value that the old owner lacked when it promised.
-     *   <li>The new owner adds the writes that the old owner remembers.
+     *   <li>If the newer value {@linkplain RegisterValue#mayHideOthers may hide others}, the row keeps the horizon and the fencing token
+     *       of the older one. They stand beside the value, because a ballot has only one value.
      * </ul>
      *
      * <p>See docs/internals/protocol.md#moving-registers.
@@ -177,7 +245,13 @@ public final class Acceptor {
         boolean inherited = newer
                 ? promised.compareTo(source.accepted()) > 0
                 : known.inherited() || promisedWithout(old, row.accepted());
-        WriteHistory history = known.merged(WriteHistory.decode(old.memory()), inherited);
+        RegisterValue value = RegisterValue.headOf(source.value());
+        WriteHistory history = value.mayHideOthers()
+                ? known.merged(WriteHistory.decode(old.memory()), inherited)
+                : WriteHistory.of(value, inherited);
+        if (value.mayHideOthers() && !row.accepted().equals(old.accepted())) {
+            history = hiding(history, (newer ? row : old).value());
+        }
         if (!newer && promised.equals(row.promised()) && history.equals(known)) {
             return row;
         }
@@ -190,6 +264,12 @@ public final class Acceptor {
                 RegisterValue.listedBytes(source.value()));
     }
 
+    /** Whether {@link #merge} needs the value of an old row that has accepted this ballot. */
+    public static boolean needsValue(RegisterRow row, Ballot accepted) {
+        int order = accepted.compareTo(row.accepted());
+        return order > 0 || (order < 0 && RegisterValue.headOf(row.value()).isFirstValue());
+    }
+
     /** The row of an owner that has accepted this value and no other, to {@linkplain #merge merge} a value that was read. */
     public static RegisterRow chosen(RegisterKey key, Ballot ballot, RegisterValue value) {
         RegisterRow empty = new RegisterRow(key, Ballot.ZERO, Ballot.ZERO, new byte[0], new byte[0]);
@@ -198,7 +278,8 @@ public final class Acceptor {
 
     /** Whether the row tells that its owner has accepted the write, itself or as an ancestor. */
     public static boolean remembers(RegisterRow row, VersionId write) {
-        return WriteHistory.decode(row.memory()).remembers(write);
+        return WriteHistory.decode(row.memory()).remembers(write)
+                || RegisterValue.headOf(row.value()).ledger().isDone(write);
     }
 
     /** Whether the owner has promised a ballot above this one, and has not voted for this one. */

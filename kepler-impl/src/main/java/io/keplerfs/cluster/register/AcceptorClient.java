@@ -1,6 +1,7 @@
 package io.keplerfs.cluster.register;
 
 import io.keplerfs.base.async.Loop;
+import io.keplerfs.base.wire.FormatLevel;
 import io.keplerfs.base.wire.WireReader;
 import io.keplerfs.cluster.register.RegisterAnswer.Behind;
 import io.keplerfs.cluster.register.RegisterAnswer.Stale;
@@ -43,6 +44,11 @@ record AcceptorClient(
 
     OwnerSets ownersOf(RegisterKey key) {
         return ownerLookup.ownersOf(key);
+    }
+
+    /** Whether the values that this node writes in its present stage have ledgers. */
+    boolean hasLedgers() {
+        return ownerLookup.level().has(FormatLevel.SEVEN);
     }
 
     String nameOf(NodeId node) {

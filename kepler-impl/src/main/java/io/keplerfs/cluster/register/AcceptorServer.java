@@ -23,12 +23,13 @@ import io.keplerfs.cluster.register.RegisterRequest.Prepare;
 import io.keplerfs.cluster.register.RegisterRequest.Query;
 import io.keplerfs.cluster.register.RegisterRequest.Recall;
 import io.keplerfs.cluster.register.RegisterRequest.StampedAfter;
-import io.keplerfs.cluster.register.value.OlderWrites;
+import io.keplerfs.cluster.register.level6.OlderWrites;
 import io.keplerfs.cluster.register.value.RegisterValue;
 import io.keplerfs.cluster.register.value.SpaceUse;
 import io.keplerfs.cluster.rpc.MessageKind;
 import io.keplerfs.cluster.rpc.Rpc;
 import io.keplerfs.cluster.run.Run;
+import io.keplerfs.spi.Ballot;
 import io.keplerfs.spi.Message;
 import io.keplerfs.spi.RegisterKey;
 import io.keplerfs.spi.RegisterRow;
@@ -41,6 +42,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.function.BiPredicate;
 import java.util.function.Function;
+import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -130,15 +132,15 @@ public record AcceptorServer(
 
     private CompletableFuture<RegisterAnswer> answer(NodeId from, RegisterRequest request) {
         if (request instanceof Prepare prepare) {
-            return change(request, prepare.key(), row -> promise(row, prepare));
+            return change(request, prepare.key(), (row, floor) -> promise(row, prepare, floor));
         } else if (request instanceof Recall recall) {
             // A read could find a row that is older than the memory.
-            return change(request, recall.key(), row -> Acceptor.Step.none(row, recalled(row, recall)));
+            return change(request, recall.key(), (row, floor) -> Acceptor.Step.none(row, recalled(row, recall)));
         } else if (request instanceof Accept accept && accept.deltaOf().isPresent()) {
-            return change(request, accept.key(), row -> acceptDelta(row, accept));
+            return change(request, accept.key(), (row, floor) -> acceptDelta(row, accept, floor));
         } else if (request instanceof Accept accept) {
             RegisterValue value = RegisterValue.decodeListed(accept.value());
-            return change(request, accept.key(), row -> acceptIfRoom(row, accept, value));
+            return change(request, accept.key(), (row, floor) -> acceptIfRoom(row, accept, value, floor));
         } else if (request instanceof Query query && query.onlySummary()) {
             RegisterKey key = query.key();
             return store.readSummary(
@@ -204,7 +206,8 @@ public record AcceptorServer(
             for (int i = 0; i < accepts.size(); i++) {
                 Accept accept = accepts.get(i);
                 RegisterValue value = values.get(i);
-                answers.add(apply(transaction, accept.key(), row -> acceptIfRoom(row, accept, value)));
+                answers.add(apply(transaction, accept.key(), (row, floor) -> acceptIfRoom(row, accept, value, floor))
+                        .answer());
             }
             return new Each(answers);
         });
@@ -247,38 +250,48 @@ public record AcceptorServer(
                 olderWrites.mayHaveAccepted(row, recall.write()), olderWrites.remembers(row, recall.write()));
     }
 
-    private Acceptor.Step promise(RegisterRow row, Prepare prepare) {
+    private Acceptor.Step promise(RegisterRow row, Prepare prepare, LongSupplier floor) {
+        if (prepare.mode() == Prepare.Mode.PROMISE) {
+            return Acceptor.promise(row, prepare.ballot(), floor);
+        } else if (prepare.mode() == Prepare.Mode.LOOK) {
+            return Acceptor.Step.none(row, Acceptor.look(row, floor));
+        }
         Acceptor.Step step = Acceptor.prepare(row, prepare.ballot(), prepare.write());
         return step.answer() instanceof Promised promised && olderWrites.hasDropped(row.key(), prepare.write())
                 ? Acceptor.Step.to(step.row(), promised.knowingWrite())
                 : step;
     }
 
-    private Acceptor.Step acceptDelta(RegisterRow row, Accept delta) {
+    private Acceptor.Step acceptDelta(RegisterRow row, Accept delta, LongSupplier floor) {
         Optional<byte[]> whole = Acceptor.expand(row, delta.deltaOf().orElseThrow(), delta.value());
         try {
-            return whole.map(value -> acceptIfRoom(row, delta.asWhole(value), RegisterValue.decodeListed(value)))
+            return whole.map(value -> acceptIfRoom(row, delta.asWhole(value), RegisterValue.decodeListed(value), floor))
                     .orElseGet(() -> Acceptor.lackBase(row, delta.ballot(), delta.base()));
         } catch (MalformedMessageException malformed) {
             return Acceptor.Step.none(row, new Unfit("malformed value of a delta: " + malformed.getMessage()));
         }
     }
 
-    private Acceptor.Step acceptIfRoom(RegisterRow row, Accept accept, RegisterValue value) {
-        if (accept.base().isPresent()
-                && !Acceptor.addsNothing(row, accept.ballot(), accept.base().get(), value)) {
+    private Acceptor.Step acceptIfRoom(RegisterRow row, Accept accept, RegisterValue value, LongSupplier floor) {
+        Ballot base = accept.base().orElse(null);
+        if (base != null
+                && !(Acceptor.addsNothing(row, accept.ballot(), base, value)
+                        && (!accept.isExact()
+                                || Acceptor.hasNothingHidden(row, accept.ballot(), base, value, floor)))) {
             return Acceptor.refuse(row);
         }
-        boolean lacksPromises =
-                Acceptor.mayLackPrepare(row, accept.ballot(), accept.base().isPresent(), value);
-        if (lacksPromises && olderWrites.remembers(row, value.id())) {
-            // A proxy has repeated a first attempt. Its proposer has not asked this owner about earlier ones.
+        Optional<Acceptor.Step> occupied =
+                value.isFirstValue() ? Acceptor.refuseIfOccupied(row, accept.ballot(), value, floor) : Optional.empty();
+        if (occupied.isPresent()) {
+            return occupied.get();
+        }
+        if (!value.hasLedger() && olderWrites.isUnaskedRepetition(row, accept.ballot(), base != null, value)) {
             return Acceptor.refuseRepetition(row, accept.ballot());
         }
         if (hasRoom(row, accept)) {
             byte[] stored = hides.test(accept.key(), value) ? RegisterValue.hide(accept.value()) : accept.value();
             Acceptor.Step step = Acceptor.accept(row, accept.ballot(), accept.next(), value, stored);
-            if (step.changed()) {
+            if (step.changed() && !value.hasLedger()) {
                 olderWrites.accepted(row, step.row(), value);
             }
             return step;
@@ -307,30 +320,51 @@ public record AcceptorServer(
     }
 
     /** Refusals are written like promises, because what they report must be durable too. */
-    private CompletableFuture<RegisterAnswer> change(
-            RegisterRequest request, RegisterKey key, Function<RegisterRow, Acceptor.Step> step) {
-        CompletableFuture<RegisterAnswer> stored = store.write(transaction -> {
+    private CompletableFuture<RegisterAnswer> change(RegisterRequest request, RegisterKey key, Rule step) {
+        CompletableFuture<Applied> stored = store.write(transaction -> {
             RegisterAnswer denial = denied(transaction, request, key.bucket());
             if (denial != null) {
-                return denial;
+                return new Applied(denial, false);
             }
             if (isDecidedView(transaction, key)) {
-                return new Stale(gate.stage(transaction));
+                return new Applied(new Stale(gate.stage(transaction)), false);
             }
             return apply(transaction, key, step);
         });
-        return stored.thenApply(answer -> wakeFeeds(key, answer));
+        return stored.thenApply(
+                applied -> applied.keepsVersion() ? applied.answer() : wakeFeeds(key, applied.answer()));
     }
 
-    private RegisterAnswer apply(
-            Store.Transaction transaction, RegisterKey key, Function<RegisterRow, Acceptor.Step> step) {
+    /** One of the rules of {@link Acceptor}. Most rows do not need the horizon of the floor, so it is read on demand. */
+    private interface Rule {
+        Acceptor.Step apply(RegisterRow row, LongSupplier floorMillis);
+    }
+
+    /** @param keepsVersion whether only the ballot and the ledger of the value have changed */
+    private record Applied(RegisterAnswer answer, boolean keepsVersion) {}
+
+    private Applied apply(Store.Transaction transaction, RegisterKey key, Rule step) {
         RegisterRow row = BallotFloor.register(transaction, key);
-        Acceptor.Step next = step.apply(row);
-        if (next.changed()) {
+        Acceptor.Step next = step.apply(row, () -> BallotFloor.horizonMillis(transaction, key));
+        boolean keepsVersion = keepsVersion(row, next.row());
+        if (keepsVersion) {
+            // A change feed has nothing to report.
+            long stamp = transaction.stampOf(key);
+            transaction.putRegister(next.row());
+            transaction.restamp(key, stamp);
+        } else if (next.changed()) {
             transaction.putRegister(next.row());
             noteReplaced(transaction, row, next.row());
         }
-        return next.answer();
+        return new Applied(next.answer(), keepsVersion);
+    }
+
+    private static boolean keepsVersion(RegisterRow row, RegisterRow next) {
+        if (row.accepted().equals(next.accepted()) || (row.value().length == 0 && next.live())) {
+            return false;
+        }
+        RegisterValue after = RegisterValue.headOf(next.value());
+        return after.hasLedger() && after.asPastWrite().equals(RegisterValue.writeOf(row.value()));
     }
 
     /** Continues in {@code files.ReplacedVersionCleanup}, by way of the replication queue. */
@@ -338,7 +372,7 @@ public record AcceptorServer(
         if (row.value().length > 0 && !row.accepted().equals(next.accepted())) {
             RegisterValue before = RegisterValue.decode(row.value());
             RegisterValue after = RegisterValue.decode(next.value());
-            if (!before.id().equals(after.id())) {
+            if (!before.isNone() && !before.id().equals(after.id())) {
                 listener.replaced(transaction, row.key(), before, after);
             }
         }

@@ -1,5 +1,7 @@
 package io.keplerfs.cluster.register;
 
+import io.keplerfs.cluster.register.value.RegisterValue;
+import io.keplerfs.cluster.register.value.WriteHistory;
 import io.keplerfs.spi.Ballot;
 import io.keplerfs.spi.RegisterKey;
 import io.keplerfs.spi.RegisterRow;
@@ -16,6 +18,9 @@ import java.util.TreeMap;
  * <p>The floor is stored as the promise of a register with an empty key, which no file has. So it becomes durable
  * together with the removal, and it moves to new owners with the other registers, where {@link Acceptor#merge} keeps
  * the higher one. See docs/internals/protocol.md#tombstones-and-floors.
+ *
+ * <p>The floor is also the horizon of every register without a row. If a removed ledger had a later time than the ballots of its row,
+ * the history of the floor keeps that time.
  *
  * <p>The floor also has the highest stamp of the removed tombstones. A change feed that meets it knows that it has missed one.
  */
@@ -42,6 +47,30 @@ final class BallotFloor {
         return untouched ? new RegisterRow(key, of(tables, key), Ballot.ZERO, row.value(), row.memory(), false) : row;
     }
 
+    /** Whether {@link #register} has found no row. No node makes the ballot of a floor, and the replacement of a damaged row has a history. */
+    static boolean isUntouched(RegisterRow row) {
+        return row.accepted().isZero() && row.promised().node().equals(Ballot.ZERO.node()) && row.memory().length == 0;
+    }
+
+    /** No request that was in a removed row of this shard has a later time. */
+    static long horizonMillis(Store.Snapshot tables, RegisterKey register) {
+        RegisterRow floor = tables.register(keyOf(register));
+        return Math.max(
+                floor.promised().millis(), WriteHistory.decode(floor.memory()).hiddenUpToMillis());
+    }
+
+    private static void raiseHorizon(Store.Transaction tables, RegisterRow removed) {
+        RegisterValue value = RegisterValue.headOf(removed.value());
+        long latestMillis = value.hasLedger() ? value.ledger().latestMillis() : 0;
+        if (latestMillis > 0 && latestMillis > horizonMillis(tables, removed.key())) {
+            RegisterRow floor = tables.register(keyOf(removed.key()));
+            byte[] memory =
+                    WriteHistory.decode(floor.memory()).hiding(latestMillis).encode();
+            tables.putRegister(
+                    new RegisterRow(floor.key(), floor.promised(), Ballot.ZERO, floor.value(), memory, false));
+        }
+    }
+
     /** Raises the floors of their shards above every ballot that the rows have promised or accepted. */
     static void raiseAbove(Store.Transaction tables, List<RegisterRow> rows) {
         Map<RegisterKey, Long> highest = new TreeMap<>();
@@ -55,6 +84,7 @@ final class BallotFloor {
             }
         });
         for (RegisterRow row : rows) {
+            raiseHorizon(tables, row);
             long stamp = tables.stampOf(row.key());
             if (stamp > tables.stampOf(keyOf(row.key()))) {
                 tables.restamp(keyOf(row.key()), stamp);

@@ -9,6 +9,7 @@ import io.keplerfs.cluster.register.RegisterAnswer.Refused;
 import io.keplerfs.cluster.register.RegisterRequest.Accept;
 import io.keplerfs.cluster.register.RegisterRequest.Prepare;
 import io.keplerfs.cluster.register.RegisterRequest.Query;
+import io.keplerfs.cluster.register.value.RegisterValue;
 import io.keplerfs.spi.Ballot;
 import io.keplerfs.spi.Message;
 import io.keplerfs.spi.TransportException;
@@ -37,6 +38,9 @@ final class OwnPromise {
     private boolean othersWereAsked;
     /** The ballot that this node had accepted, if the write is built on its value. */
     private @Nullable Ballot base;
+
+    /** Whether that value may hide others. */
+    private boolean isExact;
 
     private boolean ownAcceptIsOpen = true;
 
@@ -77,7 +81,16 @@ final class OwnPromise {
      * @param buildsOn begins the accept if it can, and tells whether it did
      */
     void prepare(Round round, Predicate<Promised> buildsOn) {
-        if (others.isEmpty()) {
+        if (others.isEmpty() && prepare.mode() == Prepare.Mode.PROMISE) {
+            Prepare look =
+                    new Prepare(prepare.stage(), prepare.key(), prepare.ballot(), prepare.write(), Prepare.Mode.LOOK);
+            acceptors.ask(acceptors.self(), look.encode(), deadline, (answer, failure) -> {
+                if (!(answer instanceof Promised promise && builds(promise, buildsOn))) {
+                    acceptors.askAll(prepare, deadline, round);
+                }
+            });
+            return;
+        } else if (others.isEmpty()) {
             Message query = new Query(prepare.stage(), prepare.key(), true).encode();
             acceptors.ask(acceptors.self(), query, deadline, (answer, failure) -> {
                 // The accept is refused if the owner remembers the write or a higher token.
@@ -101,6 +114,8 @@ final class OwnPromise {
 
     private boolean builds(Promised promise, Predicate<Promised> buildsOn) {
         base = promise.accepted();
+        isExact = prepare.mode() == Prepare.Mode.PROMISE
+                && RegisterValue.headOf(promise.value()).mayHideOthers();
         if (promise.knowsWrite() || !buildsOn.test(promise)) {
             base = null;
         }
@@ -118,7 +133,7 @@ final class OwnPromise {
 
     /** Adds the condition under which an owner takes an accept that was built on this node's promise alone. */
     Accept guarded(Accept accept) {
-        return base != null && accept.ballot().equals(prepare.ballot()) ? accept.onlyOn(base) : accept;
+        return base != null && accept.ballot().equals(prepare.ballot()) ? accept.onlyOn(base, isExact) : accept;
     }
 
     /** Sends an accept with that condition. */

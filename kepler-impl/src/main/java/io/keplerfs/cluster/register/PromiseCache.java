@@ -1,10 +1,8 @@
 package io.keplerfs.cluster.register;
 
 import io.keplerfs.cluster.register.value.RegisterValue;
-import io.keplerfs.cluster.register.value.SeenWrites;
 import io.keplerfs.spi.Ballot;
 import io.keplerfs.spi.RegisterKey;
-import io.keplerfs.values.VersionId;
 import java.time.Duration;
 import java.util.LinkedHashMap;
 import java.util.Map;
@@ -24,8 +22,6 @@ final class PromiseCache {
     private static final int MAX_ENTRIES = 4_096;
     /** Enough for 250 keys with 64 KiB of inline content. */
     private static final long MAX_BYTES = 16 << 20;
-    /** Each takes up to 100 KB. */
-    private static final int MAX_BUSY_KEYS = 16;
 
     /**
      * A promised ballot.
@@ -38,9 +34,6 @@ final class PromiseCache {
 
     private final Map<RegisterKey, Promise> entries = new LinkedHashMap<>(16, 0.75f, true);
     private long bytes;
-
-    /** For the keys whose writes wait for more others than a value names. */
-    private final Map<RegisterKey, SeenWrites> busy = new LinkedHashMap<>(16, 0.75f, true);
 
     void put(RegisterKey key, Promise promise) {
         remove(key);
@@ -59,20 +52,6 @@ final class PromiseCache {
         return Optional.ofNullable(remove(key))
                 .filter(promise -> now - promise.made() <= LIFETIME.toNanos())
                 .filter(promise -> promise.ownerSets().equals(ownerSets));
-    }
-
-    /** As {@link RegisterValue#rulesOut} for the value of a promise. The values of earlier promises of a busy key count too. */
-    boolean rulesOut(RegisterKey key, VersionId write, RegisterValue value, long nowMillis) {
-        boolean byAncestors = value.rulesOut(write, nowMillis);
-        if (byAncestors && !busy.containsKey(key)) {
-            return true;
-        }
-        SeenWrites seen = busy.computeIfAbsent(key, first -> new SeenWrites());
-        if (busy.size() > MAX_BUSY_KEYS) {
-            busy.remove(busy.keySet().iterator().next());
-        }
-        seen.add(value);
-        return byAncestors || seen.rulesOut(write, value, nowMillis);
     }
 
     private @Nullable Promise remove(RegisterKey key) {

@@ -15,7 +15,8 @@ import java.util.Optional;
  * An owner's answer to a {@link RegisterRequest}. The first byte tells the type.
  *
  * <pre>
- * 1 promised   ballot accepted, bool voted, bytes value, bool knows the write, long forgotten up to, long fence
+ * 1 promised   ballot accepted, bool voted, bytes value, bool knows the write, long forgotten up to, long fence,
+ *              [ long floor, long hidden up to ]
  * 2 accepted
  * 3 refused    ballot promised or accepted instead, ballot accepted
  * 4 stale      long stage of the owner, above the request's
@@ -32,6 +33,7 @@ import java.util.Optional;
  * 15 recalled  bool may have accepted the write, bool remembers it
  * 16 repeated  the owner has accepted this write before
  * 17 full      the disk has no room for this new write
+ * 18 occupied  as 3, for a first value that this owner has never voted for
  * </pre>
  *
  * <p>"Voted" is false for an inherited value. In 8, a key that stands for a folder has a zero ballot and an empty
@@ -76,7 +78,15 @@ sealed interface RegisterAnswer {
 
     private static RegisterAnswer read(int code, WireReader in) {
         return switch (code) {
-            case 1 -> new Promised(in.ballot(), in.bool(), in.bytes(), in.bool(), in.int64(), in.int64());
+            case 1 ->
+                new Promised(
+                        in.ballot(),
+                        in.bool(),
+                        in.bytes(),
+                        in.bool(),
+                        in.int64(),
+                        in.int64(),
+                        in.remaining() > 0 ? new Horizons(in.int64(), in.int64()) : Horizons.NONE);
             case 2 -> new Accepted();
             case 3 -> new Refused(in.ballot(), in.ballot());
             case 4 -> new Stale(in.int64());
@@ -97,6 +107,7 @@ sealed interface RegisterAnswer {
             case 15 -> new Recalled(in.bool(), in.bool());
             case 16 -> new Repeated();
             case 17 -> new Full();
+            case 18 -> new Refused(in.ballot(), in.ballot(), true);
             default -> throw new MalformedMessageException("no register answer has the code " + code);
         };
     }
@@ -108,6 +119,20 @@ sealed interface RegisterAnswer {
     }
 
     /**
+     * What an owner knows about requests that the ledger of its value may lack, in milliseconds since 1970.
+     *
+     * @param floorMillis no request in a removed tombstone of the shard is later
+     * @param hiddenUpToMillis no request in a value that the row has had before is later. 0 if the value has seen them all
+     */
+    record Horizons(long floorMillis, long hiddenUpToMillis) {
+        static final Horizons NONE = new Horizons(0, 0);
+
+        long latestMillis() {
+            return Math.max(floorMillis, hiddenUpToMillis);
+        }
+    }
+
+    /**
      * The owner has promised the ballot and accepts nothing below it any more.
      *
      * @param voted whether the accepted value counts towards a majority here, see {@link io.keplerfs.cluster.register.value.WriteHistory#inherited}
@@ -115,14 +140,25 @@ sealed interface RegisterAnswer {
      * @param forgottenUpTo this owner may have forgotten writes up to this time
      * @param fence see {@link io.keplerfs.cluster.register.value.WriteHistory#fence}
      */
-    record Promised(Ballot accepted, boolean voted, byte[] value, boolean knowsWrite, long forgottenUpTo, long fence)
+    record Promised(
+            Ballot accepted,
+            boolean voted,
+            byte[] value,
+            boolean knowsWrite,
+            long forgottenUpTo,
+            long fence,
+            Horizons horizons)
             implements RegisterAnswer {
+        Promised(Ballot accepted, boolean voted, byte[] value, boolean knowsWrite, long forgottenUpTo, long fence) {
+            this(accepted, voted, value, knowsWrite, forgottenUpTo, fence, Horizons.NONE);
+        }
+
         Promised knowingWrite() {
             return new Promised(accepted, voted, value, true, forgottenUpTo, fence);
         }
 
         private Promised with(byte[] other) {
-            return new Promised(accepted, voted, other, knowsWrite, forgottenUpTo, fence);
+            return new Promised(accepted, voted, other, knowsWrite, forgottenUpTo, fence, horizons);
         }
 
         @Override
@@ -134,10 +170,13 @@ sealed interface RegisterAnswer {
                     .bool(knowsWrite)
                     .int64(forgottenUpTo)
                     .int64(fence);
+            if (!horizons.equals(Horizons.NONE)) {
+                out.int64(horizons.floorMillis).int64(horizons.hiddenUpToMillis);
+            }
         }
     }
 
-    /** See {@link io.keplerfs.cluster.register.value.OlderWrites#mayHaveAccepted}. */
+    /** See {@link io.keplerfs.cluster.register.level6.OlderWrites#mayHaveAccepted}. */
     record Recalled(boolean mayHaveAccepted, boolean remembers) implements RegisterAnswer {
         @Override
         public void write(WireWriter out) {
@@ -171,16 +210,22 @@ sealed interface RegisterAnswer {
      *
      * @param newer the highest ballot that it has promised or accepted
      * @param accepted the ballot that it has accepted, perhaps the one in the request
+     * @param isOccupied whether the request has a first value, and this owner never counts towards a majority for it
      */
-    record Refused(Ballot newer, Ballot accepted) implements Denial {
+    record Refused(Ballot newer, Ballot accepted, boolean isOccupied) implements Denial {
+        Refused(Ballot newer, Ballot accepted) {
+            this(newer, accepted, false);
+        }
+
         @Override
         public void write(WireWriter out) {
-            out.u8(3).ballot(newer).ballot(accepted);
+            out.u8(isOccupied ? 18 : 3).ballot(newer).ballot(accepted);
         }
 
         @Override
         public String why() {
-            return "has promised or accepted the newer ballot " + newer;
+            return (isOccupied ? "already has a row, with the ballot " : "has promised or accepted the newer ballot ")
+                    + newer;
         }
     }
 

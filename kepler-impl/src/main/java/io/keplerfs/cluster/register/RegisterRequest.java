@@ -22,7 +22,7 @@ import java.util.Optional;
  * <pre>
  * kind        u8, {@link MessageKind}
  * stage       long, ownership stage of the proposer, ignored for registers that decide views
- * PREPARE     register key, ballot, uuid write
+ * PREPARE     register key, ballot, uuid write, [ u8 mode ]
  * ACCEPT      register key, ballot, bytes value, ballot next, [ ballot base ], [ u8 flags ]
  * QUERY       register key, bool with value, [ bool only its summary ]
  * LIST        text bucket, list of uint shard, text prefix, text delimiter, text after, uint limit, bool with payload,
@@ -34,7 +34,7 @@ import java.util.Optional;
  * </pre>
  *
  * <p>An accept without flags has a whole value, which counts only on the base if there is one. The flags are 1 for "only on the base", 2 for
- * "the value is whole, and no delta against the base", and four times the code of its {@link SpaceUse}.
+ * "the value is whole, and no delta against the base", four times the code of its {@link SpaceUse}, and 16 for "exactly on the base".
  *
  * <p>A bulk request has at most 512 registers. STAMPED has at most 64 prefixes, with 2 KiB together.
  */
@@ -55,7 +55,13 @@ sealed interface RegisterRequest {
     static RegisterRequest read(MessageKind kind, WireReader in) {
         long stage = in.int64();
         RegisterRequest request = switch (kind) {
-            case PREPARE -> new Prepare(stage, in.register(), in.ballot(), in.version());
+            case PREPARE ->
+                new Prepare(
+                        stage,
+                        in.register(),
+                        in.ballot(),
+                        in.version(),
+                        in.remaining() > 0 ? in.constant(Prepare.Mode.class) : Prepare.Mode.WITHOUT_LEDGER);
             case ACCEPT -> Accept.read(stage, in);
             case QUERY -> new Query(stage, in.register(), in.bool(), in.remaining() > 0 && in.bool());
             case LIST ->
@@ -90,10 +96,25 @@ sealed interface RegisterRequest {
     }
 
     /** Asks for the promise of the ballot, the accepted value, and whether the owner remembers the write. */
-    record Prepare(long stage, RegisterKey key, Ballot ballot, VersionId write) implements RegisterRequest {
+    record Prepare(long stage, RegisterKey key, Ballot ballot, VersionId write, Mode mode) implements RegisterRequest {
+        enum Mode {
+            /** The only mode of format level 6, and never sent. */
+            WITHOUT_LEDGER,
+            /** The answer tells the horizons of the owner in place of its memory of the write. */
+            PROMISE,
+            /** The same answer without the promise, which a sole owner does not need. */
+            LOOK
+        }
+
+        Prepare(long stage, RegisterKey key, Ballot ballot, VersionId write) {
+            this(stage, key, ballot, write, Mode.WITHOUT_LEDGER);
+        }
+
         @Override
         public WireWriter fields() {
-            return begin(MessageKind.PREPARE).register(key).ballot(ballot).version(write);
+            WireWriter out =
+                    begin(MessageKind.PREPARE).register(key).ballot(ballot).version(write);
+            return mode == Mode.WITHOUT_LEDGER ? out : out.constant(mode);
         }
     }
 
@@ -103,6 +124,7 @@ sealed interface RegisterRequest {
      * @param value {@link io.keplerfs.cluster.register.value.RegisterValue#encode}
      * @param next ballot to promise at the same time, above {@code ballot}. Zero for none
      * @param base present if only the proposer's own node has promised the ballot: the one that it had accepted
+     * @param isExact whether the value of that ballot may hide others, so that an owner with an older one must refuse too
      * @param deltaOf present if {@code value} is a {@link io.keplerfs.cluster.register.value.Delta} against the value of this ballot
      */
     record Accept(
@@ -112,15 +134,17 @@ sealed interface RegisterRequest {
             byte[] value,
             Ballot next,
             Optional<Ballot> base,
+            boolean isExact,
             Optional<Ballot> deltaOf,
             SpaceUse use)
             implements RegisterRequest {
         private static final int ONLY_ON_BASE = 1;
         private static final int WHOLE = 2;
         private static final int USE_SHIFT = 2;
+        private static final int EXACT = 16;
 
         Accept(long stage, RegisterKey key, Ballot ballot, byte[] value, Ballot next) {
-            this(stage, key, ballot, value, next, Optional.empty(), Optional.empty(), SpaceUse.COPY);
+            this(stage, key, ballot, value, next, Optional.empty(), false, Optional.empty(), SpaceUse.COPY);
         }
 
         private static Accept read(long stage, WireReader in) {
@@ -132,7 +156,7 @@ sealed interface RegisterRequest {
             int flags = in.u8();
             boolean isOnlyOnBase = (flags & ONLY_ON_BASE) != 0;
             boolean isDelta = (flags & WHOLE) == 0;
-            Optional<SpaceUse> use = SpaceUse.ofCode(flags >> USE_SHIFT);
+            Optional<SpaceUse> use = SpaceUse.ofCode((flags & ~EXACT) >> USE_SHIFT);
             if (use.isEmpty() || base.isPresent() != (isOnlyOnBase || isDelta)) {
                 throw new MalformedMessageException("an accept has the flags " + flags + " and the base " + base);
             }
@@ -143,25 +167,30 @@ sealed interface RegisterRequest {
                     plain.value,
                     plain.next,
                     base.filter(any -> isOnlyOnBase),
+                    (flags & EXACT) != 0,
                     base.filter(any -> isDelta),
                     use.get());
         }
 
         Accept onlyOn(Ballot accepted) {
-            return new Accept(stage, key, ballot, value, next, Optional.of(accepted), deltaOf, use);
+            return onlyOn(accepted, false);
+        }
+
+        Accept onlyOn(Ballot accepted, boolean exactly) {
+            return new Accept(stage, key, ballot, value, next, Optional.of(accepted), exactly, deltaOf, use);
         }
 
         Accept asDelta(byte[] delta, Ballot against) {
             assert base.orElse(against).equals(against) : "the message has one ballot for both";
-            return new Accept(stage, key, ballot, delta, next, base, Optional.of(against), use);
+            return new Accept(stage, key, ballot, delta, next, base, isExact, Optional.of(against), use);
         }
 
         Accept asWhole(byte[] whole) {
-            return new Accept(stage, key, ballot, whole, next, base, Optional.empty(), use);
+            return new Accept(stage, key, ballot, whole, next, base, isExact, Optional.empty(), use);
         }
 
         Accept withUse(SpaceUse other) {
-            return new Accept(stage, key, ballot, value, next, base, deltaOf, other);
+            return new Accept(stage, key, ballot, value, next, base, isExact, deltaOf, other);
         }
 
         public Accept {
@@ -179,9 +208,11 @@ sealed interface RegisterRequest {
                     .bytes(value)
                     .ballot(next);
             deltaOf.or(() -> base).ifPresent(out::ballot);
-            int flags =
-                    (base.isPresent() ? ONLY_ON_BASE : 0) | (deltaOf.isEmpty() ? WHOLE : 0) | (use.code() << USE_SHIFT);
-            return deltaOf.isPresent() || use != SpaceUse.COPY ? out.u8(flags) : out;
+            int flags = (base.isPresent() ? ONLY_ON_BASE : 0)
+                    | (deltaOf.isEmpty() ? WHOLE : 0)
+                    | (use.code() << USE_SHIFT)
+                    | (isExact ? EXACT : 0);
+            return deltaOf.isPresent() || use != SpaceUse.COPY || isExact ? out.u8(flags) : out;
         }
     }
 
@@ -202,7 +233,7 @@ sealed interface RegisterRequest {
         }
     }
 
-    /** Asks whether the owner may have accepted the write. It changes nothing. */
+    /** Asks whether the owner may have accepted the write. It changes nothing. Only nodes of 0.1.0-M8 ask this. */
     record Recall(long stage, RegisterKey key, VersionId write) implements RegisterRequest {
         @Override
         public WireWriter fields() {

@@ -6,6 +6,7 @@ import io.keplerfs.spi.Ballot;
 import io.keplerfs.spi.TransportException;
 import io.keplerfs.values.NodeId;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -36,6 +37,7 @@ final class Round {
     private final CompletableFuture<List<NodeId>> missing = new CompletableFuture<>();
     private final Map<NodeId, Long> acceptedTimes = new LinkedHashMap<>();
     private final Set<NodeId> full = new LinkedHashSet<>(0);
+    private final Set<NodeId> occupied = new HashSet<>(0);
     private long highestRefusedTime;
     private boolean metRepetition;
 
@@ -77,6 +79,9 @@ final class Round {
             agreed.put(owner, answer);
         } else if (answer instanceof Refused refused) {
             highestRefusedTime = Math.max(highestRefusedTime, refused.newer().time());
+            if (refused.isOccupied()) {
+                occupied.add(owner);
+            }
             acceptedTimes.put(owner, refused.accepted().time());
             failures.put(owner, new Failure(refused.why(), ballot -> ballot.compareTo(refused.accepted()) > 0));
         } else {
@@ -124,6 +129,15 @@ final class Round {
                 && waiting.isEmpty()
                 && failures.values().stream()
                         .allMatch(failure -> failure.excludes().test(ballot));
+    }
+
+    /** Whether no majority can ever accept the first value that this round has sent under the ballot. Some owners may have it. */
+    boolean rulesOutMajority(Ballot ballot) {
+        return !ownerSets.isMajority(owner -> {
+            Failure failure = failures.get(owner);
+            return failure == null
+                    || !(occupied.contains(owner) || failure.excludes().test(ballot));
+        });
     }
 
     /** The answers of the owners that agreed. The map grows with later answers. */

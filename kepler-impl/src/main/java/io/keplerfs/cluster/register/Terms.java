@@ -3,11 +3,14 @@ package io.keplerfs.cluster.register;
 import io.keplerfs.DeleteOptions;
 import io.keplerfs.Durability;
 import io.keplerfs.PutOptions;
+import io.keplerfs.base.async.ClientRequest;
 import io.keplerfs.base.async.Deadline;
 import io.keplerfs.base.async.Patience;
 import io.keplerfs.cluster.register.value.BallotWindow;
+import io.keplerfs.cluster.register.value.WriteRequest;
 import io.keplerfs.values.VersionId;
 import java.time.Duration;
+import java.util.Optional;
 
 /**
  * What the caller asks of a change of a register.
@@ -17,6 +20,7 @@ import java.time.Duration;
  * @param ballots {@link BallotWindow#below} for a write that other nodes may declare dead. Once a node has resolved the write above
  *     the window, it can never happen
  * @param patience when it is over, no attempt begins and the write is not sent
+ * @param request how the ledger judges the write. If it is empty, the other terms tell that, see {@link #requestOf}
  */
 public record Terms(
         boolean isRetry,
@@ -24,7 +28,18 @@ public record Terms(
         BallotWindow ballots,
         Patience patience,
         WriteRoute route,
-        Duration timeout) {
+        Duration timeout,
+        Optional<WriteRequest> request) {
+    public Terms(
+            boolean isRetry,
+            boolean requireAll,
+            BallotWindow ballots,
+            Patience patience,
+            WriteRoute route,
+            Duration timeout) {
+        this(isRetry, requireAll, ballots, patience, route, timeout, Optional.empty());
+    }
+
     /** For a first attempt that needs a majority. */
     public static Terms quorum(BallotWindow ballots, Duration timeout) {
         return new Terms(false, false, ballots, Patience.ENDLESS, WriteRoute.HERE, timeout);
@@ -50,11 +65,35 @@ public record Terms(
      * is {@linkplain Registers#NEW new}.
      */
     public boolean mayBeLateCopy(VersionId write, long nowMillis) {
-        return patience.request()
-                .filter(request -> request.covers(write))
+        return clientOf(write)
                 .filter(request -> request.isRetry()
                         || Math.abs(nowMillis - request.timeOf(write).orElse(0)) > Registers.NEW.toMillis())
                 .isPresent();
+    }
+
+    /** The write as the ledger judges it. */
+    public WriteRequest requestOf(VersionId write, long nowMillis) {
+        WriteRequest asked = request.or(() -> clientOf(write).map(client -> WriteRequest.of(client, write, nowMillis)))
+                .orElseGet(() -> isRetry ? WriteRequest.retry(write, nowMillis) : WriteRequest.first(write, nowMillis));
+        return isRetry ? asked.again() : asked;
+    }
+
+    /** The same terms for a commit after whose refusal the request goes on. */
+    public Terms asStep(VersionId write, long nowMillis) {
+        return with(requestOf(write, nowMillis).asStep());
+    }
+
+    public boolean isStep() {
+        return request.filter(WriteRequest::isStep).isPresent();
+    }
+
+    /** Empty unless the write has the id of a request that has come through a gateway. */
+    public Optional<ClientRequest> clientOf(VersionId write) {
+        return patience.request().filter(client -> client.covers(write));
+    }
+
+    public Terms with(WriteRequest stated) {
+        return new Terms(isRetry, requireAll, ballots, patience, route, timeout, Optional.of(stated));
     }
 
     /** The same terms for the time that is left. */
@@ -64,6 +103,6 @@ public record Terms(
 
     /** The same terms for a further attempt. */
     public Terms then(boolean mayHaveBeenSent, WriteRoute next, Duration left) {
-        return new Terms(isRetry || mayHaveBeenSent, requireAll, ballots, patience, next, left);
+        return new Terms(isRetry || mayHaveBeenSent, requireAll, ballots, patience, next, left, request);
     }
 }

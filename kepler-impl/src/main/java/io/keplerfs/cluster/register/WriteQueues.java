@@ -18,6 +18,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
@@ -53,11 +54,14 @@ final class WriteQueues {
 
     private final Loop loop;
     private final Duration longestTurn;
+    private final BooleanSupplier hasLedgers;
     private final Function<WriteTask, RegisterWrite> proposer;
     private final Map<RegisterKey, Line> lines = new HashMap<>();
 
     /** @param longestTurn a write that hangs holds up the next one for this time only */
-    WriteQueues(Loop loop, Duration longestTurn, Function<WriteTask, RegisterWrite> proposer) {
+    WriteQueues(
+            Loop loop, Duration longestTurn, BooleanSupplier hasLedgers, Function<WriteTask, RegisterWrite> proposer) {
+        this.hasLedgers = hasLedgers;
         this.loop = loop;
         this.longestTurn = longestTurn;
         this.proposer = proposer;
@@ -150,7 +154,9 @@ final class WriteQueues {
         for (int i = writes.size() - 1; i >= 0; i--) {
             Waiting write = writes.get(i);
             if (result instanceof ChangeResult.Done done) {
-                withoutExpiry(write).result.complete(i == writes.size() - 1 ? done : done.asSuperseded());
+                withoutExpiry(write)
+                        .result
+                        .complete(done.value().id().equals(write.task.write()) ? done : done.asSuperseded());
             } else if (!write.result.isDone()) {
                 boolean inDoubt = result == null || result instanceof ChangeResult.Indeterminate;
                 boolean withdrawn = result instanceof ChangeResult.Forward forward && forward.withdrawn();
@@ -194,7 +200,7 @@ final class WriteQueues {
         return turn;
     }
 
-    /** A prepare asks the owners about one id only. So a write that anybody may have repeated goes alone. */
+    /** Without a ledger, a prepare asks the owners about one id only. So a write that anybody may have repeated then goes alone. */
     private boolean combines(Waiting write) {
         WriteTask task = write.task;
         long now = loop.time().millis();
@@ -202,7 +208,8 @@ final class WriteQueues {
         return !write.goesAlone
                 && !task.mayHaveBeenSent()
                 && !task.change().needsCurrent()
-                && Math.abs(now - task.write().notBeforeMillis().orElse(0)) < Registers.NEW.toMillis()
+                && (hasLedgers.getAsBoolean()
+                        || Math.abs(now - task.write().notBeforeMillis().orElse(0)) < Registers.NEW.toMillis())
                 && window.fromTime() <= HybridClock.stamp(now)
                 && window.belowTime() > HybridClock.stamp(now + LEAST_WINDOW.toMillis())
                 && !task.isGivenUp();

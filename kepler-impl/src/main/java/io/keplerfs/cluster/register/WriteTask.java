@@ -4,6 +4,7 @@ import io.keplerfs.base.wire.BucketNames;
 import io.keplerfs.cluster.register.value.BallotWindow;
 import io.keplerfs.cluster.register.value.ChangeFunction;
 import io.keplerfs.cluster.register.value.SpaceUse;
+import io.keplerfs.cluster.register.value.WriteRequest;
 import io.keplerfs.spi.RegisterKey;
 import io.keplerfs.values.VersionId;
 import java.util.List;
@@ -48,6 +49,23 @@ record WriteTask(
 
     boolean mayHaveBeenSent() {
         return terms.isRetry() || goesOnInDoubt;
+    }
+
+    /** Whether another node may get the same write, or may have got it. */
+    boolean mayHaveCopies() {
+        return mayHaveBeenSent()
+                || change.mayBeRepeated()
+                || terms.request().isPresent()
+                || terms.clientOf(write).isPresent();
+    }
+
+    WriteRequest request(long nowMillis) {
+        return terms.then(goesOnInDoubt, terms.route(), terms.timeout()).requestOf(write, nowMillis);
+    }
+
+    /** The writes that share its accept, in their order. */
+    List<WriteTask> all() {
+        return combined.isEmpty() ? List.of(this) : combined;
     }
 
     boolean requireAll() {

@@ -3,9 +3,9 @@
  * records of buckets and the views of the cluster.
  *
  * <pre>
- * proposer (any node):   Registers → RegisterWrite (AtMostOnce), RegisterRead, Listing → AcceptorClient → owners
+ * proposer (any node):   Registers → RegisterWrite (LedgerEntries), RegisterRead, Listing → AcceptorClient → owners
  *                          WriteQueues (turns of one key) → WriteTask, WriteRoute (lets another node take over)
- *                          HybridClock (makes ballots), PromiseCache, OwnPromise (save a round trip), Round (counts answers),
+ *                          HybridClock (makes ballots), PromiseCache, OwnPromise, NewKeyGuess (save a round trip), Round (counts answers),
  *                          AcceptSender (sends a value or its delta)
  *                          ChangeScan → ChangeBatch, ChangeCursor (what has changed in a bucket)
  *                          BulkOffer (late accepts of many registers)
@@ -16,39 +16,11 @@
  * all members:           repair → TombstoneRemovalRpc → Store
  * owners of a key:       OwnerLookup → OwnerSets, implemented by view.Views
  * on the wire:           RegisterRequest, RegisterAnswer
- * on disk:               RegisterValue, WriteHistory
+ * on disk:               RegisterValue, Ledger, WriteHistory
+ * format level 6:        the package level6
  * </pre>
  *
  * <p>The rules are in docs/internals/protocol.md.
- *
- * <h2>Writes in doubt</h2>
- *
- * <p>{@code AtMostOnce} applies rules a to e of docs/internals/protocol.md#at-most-once. Before it applies rule c, the
- * proposer waits for the answers of all owners. The doubt also ends when every owner has refused the attempt
- * permanently.
- *
- * <p>For rule e, each value has the time of the last unconditional write that it was built on. The proposer compares
- * that time with the ballots that a majority had accepted when it answered this write. If the time is above them all,
- * the other write came later, whatever the clocks say. The rule does not apply to a retry, whose first attempt may
- * still be running.
- *
- * <p>Writes that an owner has forgotten cause no doubt if they are older than the first attempt, or than the id of the
- * write. So a caller can flag an attempt as the first, and the id can contain a time. The remote client takes that time
- * from the cluster, because its own clock may be wrong.
- *
- * <p>The flag can be wrong, because a proxy may repeat a request, and a first attempt may arrive after its retry. These
- * rules find such a repetition:
- *
- * <ul>
- *   <li>If an owner remembers the write, the proposer treats it as a retry. That owner also refuses an accept of it
- *       that had no prepare. {@code OlderWrites} and {@code SeenWrites} keep further ids in memory for busy keys.
- *   <li>A write uses a cached promise only if its condition names one version, or if the ancestors go back beyond the
- *       time in its id. The clock that made the id may be a second ahead of the cluster's time, so there must also be
- *       no unconditional write in the second before the time in the id.
- *   <li>An append takes a new condition in each attempt, so it looks for its id in each value that it reads
- *       ({@code RepetitionCheck}). If the ancestors do not go back far enough, it asks the owners
- *       ({@code WriteRecall}). A silent owner counts as one that has forgotten.
- * </ul>
  *
  * <h2>The change feed</h2>
  *

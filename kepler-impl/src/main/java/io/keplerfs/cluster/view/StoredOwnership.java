@@ -50,6 +50,7 @@ final class StoredOwnership {
     private static final String CLUSTER = "cluster";
     private static final String MEMBER_SINCE = "member since";
     private static final String LOWEST_STAGE = "lowest stage";
+    private static final String HISTORY_BEGAN = "history began";
     private static final Logger log = LoggerFactory.getLogger(StoredOwnership.class);
 
     private final NodeId self;
@@ -99,6 +100,15 @@ final class StoredOwnership {
     /** Returns the epoch in which the membership began that the registers belong to. 0 if there was none. */
     static long memberSince(Store.Snapshot tables) {
         return setting(tables, MEMBER_SINCE).map(WireReader::int64).orElse(0L);
+    }
+
+    /** See {@link io.keplerfs.cluster.register.OwnerLookup#historyBeganMillis}. */
+    static long historyBeganMillis(Store.Snapshot tables) {
+        return setting(tables, HISTORY_BEGAN).map(WireReader::int64).orElse(0L);
+    }
+
+    static void beginHistory(Store.Transaction tables, long nowMillis) {
+        tables.putSetting(HISTORY_BEGAN, new WireWriter().int64(nowMillis).toBytes());
     }
 
     private static Optional<WireReader> setting(Store.Snapshot tables, String name) {

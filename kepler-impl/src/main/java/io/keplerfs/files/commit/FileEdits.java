@@ -13,7 +13,9 @@ import io.keplerfs.cluster.register.value.SpaceUse;
 import io.keplerfs.files.context.CallContext;
 import io.keplerfs.files.context.ManifestCommitter;
 import io.keplerfs.files.format.History;
+import io.keplerfs.files.format.Manifest;
 import io.keplerfs.files.format.StoredVersion;
+import io.keplerfs.files.format.WriteTime;
 import io.keplerfs.files.lookup.BucketCatalog;
 import io.keplerfs.files.lookup.CurrentVersionReader;
 import io.keplerfs.spi.RegisterKey;
@@ -42,7 +44,7 @@ public record FileEdits(
                                 "an earlier attempt has changed the notes of " + ManifestCommitter.name(key)
                                         + ". Read the file to see what it holds",
                                 write))));
-        return change.version().isPresent() ? commit.get() : queues.inTurn(key, writes -> commit.get());
+        return change.version().isPresent() ? commit.get() : queues.inTurn(key, commit);
     }
 
     /**
@@ -81,7 +83,23 @@ public record FileEdits(
     public CompletableFuture<Optional<FileVersion>> remove(
             RegisterKey key, VersionId write, FileChange.Removal change, Terms terms) {
         VersionRemoval edit = new VersionRemoval(key, change, Deadline.after(history.loop, terms.timeout()));
-        return commit(key, write, edit, terms).thenApply(done -> edit.removed);
+        return commit(key, write, edit, terms).thenCompose(done -> {
+            Optional<FileOutcome> first = FileOutcome.in(done, write);
+            boolean isOwn =
+                    first.isEmpty() ? edit.outcome().isPresent() && !done.superseded() : first.equals(edit.outcome());
+            if (isOwn || !done.value().hasLedger()) {
+                return CompletableFuture.completedFuture(edit.removed);
+            }
+            return first.map(outcome -> CompletableFuture.completedFuture(removedBefore(key, change.name(), outcome)))
+                    .orElseGet(() -> CompletableFuture.failedFuture(FirstAnswers.withoutDetails(key, write)));
+        });
+    }
+
+    /** The ledger tells neither the type, the metadata or the notes of the version, nor whether it was the newest. */
+    private static Optional<FileVersion> removedBefore(RegisterKey key, VersionId name, FileOutcome first) {
+        FileInfo bare = Manifest.marker(name, new WriteTime(0, 0, false)).info(key, name, false);
+        return Optional.of(new FileVersion(first.describe(bare), first.isMarker(), false))
+                .filter(version -> first.existed());
     }
 
     /** The version may be a pending fast write, or be replaced by one. */
@@ -137,6 +155,7 @@ public record FileEdits(
         private volatile boolean isPageLost;
         private volatile boolean isPageRestored;
         private volatile Optional<FileVersion> removed = Optional.empty();
+        private volatile Optional<FileOutcome> outcome = Optional.empty();
 
         VersionRemoval(RegisterKey key, FileChange.Removal change, Deadline deadline) {
             this.key = key;
@@ -160,10 +179,10 @@ public record FileEdits(
                             }));
         }
 
-        /** A version that is still there was not removed. But another one may have become the unversioned one. */
+        /** A version that is still there was not removed. But another one may have become the unversioned one, or a ledger may have dropped a refusal. */
         @Override
         public Optional<History> applyInDoubt(RegisterValue current, History before) throws KeplerException {
-            return change.name().equals(VersionId.NONE) && before.hasUnversioned()
+            return (change.name().equals(VersionId.NONE) && before.hasUnversioned()) || current.hasLedger()
                     ? Optional.empty()
                     : Optional.of(find(before).isPresent() ? apply(current, before) : before);
         }
@@ -197,7 +216,15 @@ public record FileEdits(
             removed = find(before)
                     .map(version ->
                             version.describe(key, before.items().get(0).id().equals(version.id())));
+            outcome = Optional.of(find(before)
+                    .map(version -> FileOutcome.of(version.manifest(), true, version.versioned()))
+                    .orElse(FileOutcome.NOTHING));
             return next;
+        }
+
+        @Override
+        public Optional<FileOutcome> outcome() {
+            return outcome;
         }
 
         private Optional<StoredVersion> find(History before) {

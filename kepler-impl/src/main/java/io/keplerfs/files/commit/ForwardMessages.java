@@ -16,6 +16,7 @@ import io.keplerfs.cluster.register.WriteRoute;
 import io.keplerfs.cluster.register.value.BallotWindow;
 import io.keplerfs.cluster.register.value.ChangeResult;
 import io.keplerfs.cluster.register.value.RegisterValue;
+import io.keplerfs.cluster.register.value.WriteRequest;
 import io.keplerfs.cluster.rpc.MessageKind;
 import io.keplerfs.files.commit.CommitOutcome.Committed;
 import io.keplerfs.files.commit.CommitOutcome.Failed;
@@ -37,7 +38,7 @@ import java.util.function.LongFunction;
  *
  * <pre>
  * FORWARD    long ticket | long time of a ballot | register | uuid version | bytes manifest | condition | terms | bool withdrawn
- *            | u8 origin, from format level 7 on
+ *            | u8 origin | optional {@link WriteRequest}, both from format level 7 on
  * condition  optional text etag | bool if absent | bool fenced, [ long token ] | bool if present | two of {@link TraitFormat}
  * terms      bool retry | bool all owners | long ballots from | long ballots below | long timeout in nanoseconds
  * answer     bool busy | u8 outcome
@@ -48,7 +49,7 @@ import java.util.function.LongFunction;
  *   5 in doubt
  * </pre>
  *
- * <p>The value in the answer has its payload only for a file with chunks.
+ * <p>The value in the answer has its payload only for a file with chunks. Its ledger has only the entry of this write.
  */
 final class ForwardMessages {
     private static final byte[] NO_PAYLOAD = new byte[0];
@@ -75,7 +76,9 @@ final class ForwardMessages {
             out.bool(terms.isRetry()).bool(terms.requireAll());
             out.int64(terms.ballots().fromTime()).int64(terms.ballots().belowTime());
             out.int64(terms.timeout().toNanos()).bool(terms.route().withdrawn());
-            return level.has(FormatLevel.SEVEN) ? out.constant(write.origin()) : out;
+            return level.has(FormatLevel.SEVEN)
+                    ? out.constant(write.origin()).optional(terms.request(), (to, stated) -> stated.write(to))
+                    : out;
         }
 
         /** @param patience asks the sender about the caller behind a ticket */
@@ -96,9 +99,16 @@ final class ForwardMessages {
                     FileChange.Origin.CALLER,
                     true,
                     readTerms(in, patience.apply(ticket)));
-            CommitRequest whole = in.remaining() == 0 ? write : write.with(in.constant(FileChange.Origin.class));
+            if (in.remaining() > 0) {
+                write = write.with(in.constant(FileChange.Origin.class));
+                VersionId id = write.version();
+                Terms terms = write.terms();
+                write = write.with(in.optional(stated -> WriteRequest.read(id, stated))
+                        .map(terms::with)
+                        .orElse(terms));
+            }
             in.end();
-            return new Request(ticket, ballotTime, whole);
+            return new Request(ticket, ballotTime, write);
         }
 
         private static Terms readTerms(WireReader in, Patience patience) {
@@ -120,7 +130,9 @@ final class ForwardMessages {
                 RegisterValue value = write.manifest().hasChunks()
                         ? withOnlyVersionOf(write.manifest().upload(), done.value())
                         : done.value().withPayload(NO_PAYLOAD);
-                out.u8(1).bytes(value.encode()).ballot(done.ballot()).bool(done.superseded());
+                RegisterValue told =
+                        value.hasLedger() ? value.withLedger(value.ledger().only(write.version())) : value;
+                out.u8(1).bytes(told.encode()).ballot(done.ballot()).bool(done.superseded());
                 out.list(done.acked(), WireWriter::node).list(done.unacked(), WireWriter::node);
                 return out.bool(committed.versioned()).optional(committed.existed(), WireWriter::bool);
             }

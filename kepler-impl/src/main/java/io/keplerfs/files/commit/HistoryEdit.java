@@ -33,8 +33,10 @@ public interface HistoryEdit {
         return Optional.empty();
     }
 
-    /** See {@link io.keplerfs.cluster.register.value.ChangeFunction#happened}. */
-    default void happened(History stored) {}
+    /** What its last run has found, for the ledger. Empty if a repetition needs no details. */
+    default Optional<FileOutcome> outcome() {
+        return Optional.empty();
+    }
 
     /** The {@linkplain io.keplerfs.files.format.StoredVersion#isNamed names} of the versions that this edit must see, if the key has them. */
     default List<VersionId> targets(History history) {

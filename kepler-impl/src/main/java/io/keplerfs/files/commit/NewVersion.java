@@ -10,6 +10,7 @@ import io.keplerfs.files.context.WriteCondition;
 import io.keplerfs.files.format.History;
 import io.keplerfs.files.format.HistoryFormat;
 import io.keplerfs.files.format.Manifest;
+import io.keplerfs.files.format.StoredVersion;
 import io.keplerfs.files.lookup.BucketCatalog;
 import io.keplerfs.spi.RegisterKey;
 import io.keplerfs.text.MoveNote;
@@ -36,8 +37,8 @@ final class NewVersion implements HistoryEdit {
     /** The time of the value that the first attempt was built on. */
     private volatile OptionalLong firstBaseTime = OptionalLong.empty();
 
-    private final VersionFindings kept;
-    private final DeleteFindings findings = new DeleteFindings();
+    /** Of the last attempt. Empty if that has found the version already. */
+    private volatile Optional<FileOutcome> outcome = Optional.empty();
 
     NewVersion(BucketCatalog buckets, HistoryWriter writer, CommitRequest request) {
         this.buckets = buckets;
@@ -49,12 +50,11 @@ final class NewVersion implements HistoryEdit {
         this.condition = request.condition();
         this.writer = writer;
         this.request = request;
-        this.kept = new VersionFindings(id);
     }
 
     /**
-     * A put without a condition takes a single round trip, and cannot know the stored fencing token. So the owners remember that
-     * beside the value. It cannot see versions either, so the record of the bucket must prove that there are none.
+     * A put without a condition can take a single round trip, as the first value of its key. It may then hide a value that it has not seen,
+     * so the record of the bucket must prove that there are no versions.
      */
     @Override
     public boolean isBlind() {
@@ -87,6 +87,11 @@ final class NewVersion implements HistoryEdit {
 
     @Override
     public boolean namesItsBase() {
+        // The next step of the same request names another version.
+        return hasEtag() && !request.terms().isStep();
+    }
+
+    private boolean hasEtag() {
         return condition.ifMatch().filter(etag -> !etag.equals("*")).isPresent();
     }
 
@@ -123,7 +128,7 @@ final class NewVersion implements HistoryEdit {
     /** The renewal of a lease replaces an empty file, and must not wait behind other commits. */
     @Override
     public boolean readsAnyFile() {
-        boolean isLease = !isDelete() && manifest.sizeBytes() == 0 && namesItsBase();
+        boolean isLease = !isDelete() && manifest.sizeBytes() == 0 && hasEtag();
         return !isLease && !isBlind();
     }
 
@@ -148,22 +153,28 @@ final class NewVersion implements HistoryEdit {
         }
         FileRules.State state = writer.stateOf(key, current, history, buckets);
         History next = FileRules.apply(state, request.change());
-        if (history.find(id).isEmpty() && !current.names(id)) {
-            kept.attempted(FileRules.versioning(state.bucket(), history) == Versioning.ON);
-            findings.attempted(current, state.file().isPresent());
-        }
+        boolean versioned = next.find(id).filter(StoredVersion::versioned).isPresent();
+        outcome = Optional.of(FileOutcome.of(manifest, state.file().isPresent(), versioned))
+                .filter(found -> history.find(id).isEmpty() && !current.names(id));
         return next;
     }
 
     @Override
-    public void happened(History stored) {
-        kept.stored(stored);
+    public Optional<FileOutcome> outcome() {
+        return outcome;
     }
 
-    /** A version that is missing has never been there, unless a version was removed since the first attempt. */
+    /**
+     * A version that is missing has never been there, unless a version was removed since the first attempt. But a request that was
+     * refused leaves no version either.
+     */
     @Override
     public Optional<History> applyInDoubt(RegisterValue current, History history) throws KeplerException {
-        boolean tells = history.find(id).isPresent() || HistoryFormat.intactSince(current) <= firstBaseTime.orElse(0);
+        boolean mayBeRefused = current.hasLedger()
+                && request.terms().requestOf(id, loop.time().millis()).isRepeatable()
+                && !request.origin().isRestore();
+        boolean tells = history.find(id).isPresent()
+                || (!mayBeRefused && HistoryFormat.intactSince(current) <= firstBaseTime.orElse(0));
         return tells ? Optional.of(apply(current, history)) : Optional.empty();
     }
 
@@ -175,22 +186,31 @@ final class NewVersion implements HistoryEdit {
         return buckets.known(key.bucket()).settings().versioning() == Versioning.ON;
     }
 
-    /** Whether {@link #committed} only guesses that a put was stored as a version that stays. */
-    boolean isGuess(CommitOutcome.Committed committed) {
-        return !isDelete()
-                && committed.versioned()
-                && kept.versioned(committed.done().value()).isEmpty();
-    }
-
     boolean isDelete() {
         return manifest.content() instanceof Manifest.Marker;
     }
 
-    /** @param triedElsewhere whether another node may have made the attempt that happened, without telling what it found */
+    /**
+     * Without a ledger, the last attempt tells the outcome, and the versions or the bucket do if there was none.
+     *
+     * @param triedElsewhere whether another node may have made the attempt that happened, without telling what it found
+     */
     CommitOutcome.Committed committed(ChangeResult.Done done, boolean triedElsewhere) {
-        boolean versioned =
-                kept.versioned(done.value()).orElseGet(() -> isOn() && !kept.mayBeUnversioned(done.value()));
+        Optional<FileOutcome> found =
+                done.value().hasLedger() ? FileOutcome.in(done, id) : outcome.filter(last -> !triedElsewhere);
+        boolean versioned = found.map(FileOutcome::versioned)
+                .or(() -> History.of(done.value()).find(id).map(StoredVersion::versioned))
+                .orElseGet(this::isOn);
         return new CommitOutcome.Committed(
-                done, versioned, isDelete() ? findings.existed(id, done.value(), triedElsewhere) : Optional.empty());
+                done, versioned, found.filter(any -> isDelete()).map(FileOutcome::existed));
+    }
+
+    /** Whether {@link #committed} only guesses that a put was stored as a version that stays. */
+    boolean isGuess(CommitOutcome.Committed committed) {
+        RegisterValue value = committed.done().value();
+        return !isDelete()
+                && committed.versioned()
+                && !value.hasLedger()
+                && History.of(value).find(id).isEmpty();
     }
 }

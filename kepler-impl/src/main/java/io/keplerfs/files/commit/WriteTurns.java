@@ -6,7 +6,6 @@ import static java.util.concurrent.CompletableFuture.failedFuture;
 import io.keplerfs.UnavailableException;
 import io.keplerfs.base.async.Deadline;
 import io.keplerfs.base.async.Loop;
-import io.keplerfs.cluster.register.value.SeenWrites;
 import io.keplerfs.files.context.ManifestCommitter;
 import io.keplerfs.spi.RegisterKey;
 import java.time.Duration;
@@ -34,14 +33,8 @@ public final class WriteTurns {
 
     private final Loop loop;
     private final Predicate<RegisterKey> isContended;
-    private final Map<RegisterKey, Queue> queues = new ConcurrentHashMap<>();
-
-    /**
-     * The changes that run or wait for one file.
-     *
-     * @param end completes when the last of them has ended
-     */
-    private record Queue(CompletableFuture<?> end, SeenWrites seen) {}
+    /** For each file with changes that run or wait: completes when the last of them has ended. */
+    private final Map<RegisterKey, CompletableFuture<?>> queues = new ConcurrentHashMap<>();
 
     /** @param isContended whether another node needs gaps between the turns of a register */
     public WriteTurns(Loop loop, Predicate<RegisterKey> isContended) {
@@ -49,14 +42,8 @@ public final class WriteTurns {
         this.isContended = isContended;
     }
 
-    /** The writes of a file that its queue has seen since it was last empty. */
-    public SeenWrites seen(RegisterKey register) {
-        Queue queue = queues.get(register);
-        return queue == null ? new SeenWrites() : queue.seen;
-    }
-
     /** Starts a change that watches its own deadline. */
-    public <T> CompletableFuture<T> inTurn(RegisterKey register, Function<SeenWrites, CompletableFuture<T>> change) {
+    public <T> CompletableFuture<T> inTurn(RegisterKey register, Supplier<CompletableFuture<T>> change) {
         return enqueue(register, change, result -> completedFuture(null));
     }
 
@@ -71,7 +58,7 @@ public final class WriteTurns {
             Supplier<CompletableFuture<T>> change,
             Function<T, CompletableFuture<Void>> afterwards) {
         Deadline deadline = Deadline.after(loop, timeout);
-        Function<SeenWrites, CompletableFuture<T>> inTime = seen -> deadline.isOver()
+        Supplier<CompletableFuture<T>> inTime = () -> deadline.isOver()
                 ? failedFuture(new UnavailableException("too many writes of " + ManifestCommitter.name(register)
                         + " wait on this node. Nothing was changed"))
                 : change.get();
@@ -80,20 +67,19 @@ public final class WriteTurns {
 
     private <T> CompletableFuture<T> enqueue(
             RegisterKey register,
-            Function<SeenWrites, CompletableFuture<T>> change,
+            Supplier<CompletableFuture<T>> change,
             Function<T, CompletableFuture<Void>> afterwards) {
         CompletableFuture<Boolean> ended = new CompletableFuture<>();
-        Queue mine = new Queue(ended, seen(register));
-        Queue before = queues.put(register, mine);
-        CompletableFuture<?> turn = before == null ? completedFuture(true) : before.end;
+        CompletableFuture<?> before = queues.put(register, ended);
+        CompletableFuture<?> turn = before == null ? completedFuture(true) : before;
         Runnable end = () -> {
-            queues.remove(register, mine);
+            queues.remove(register, ended);
             ended.complete(true);
         };
         return turn.thenComposeAsync(
                 begun -> {
                     long beganNanos = loop.nanoTime();
-                    CompletableFuture<T> changed = completedFuture(mine.seen).thenCompose(change);
+                    CompletableFuture<T> changed = completedFuture(change).thenCompose(Supplier::get);
                     changed.thenCompose(afterwards).whenComplete((done, failure) -> endTurn(register, beganNanos, end));
                     return changed;
                 },

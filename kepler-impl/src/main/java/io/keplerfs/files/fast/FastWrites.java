@@ -48,6 +48,7 @@ import java.util.OptionalLong;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.Function;
@@ -331,15 +332,18 @@ public final class FastWrites {
     }
 
     /** Removes pending writes that a later write through this node knew. No other node has seen them. */
-    private void removeOverwritten(Store.Transaction tables, RegisterKey key, Predicate<PendingWriteRow> overwritten) {
-        tables.pendingWrites(key).stream()
+    private List<PendingWriteRow> removeOverwritten(
+            Store.Transaction tables, RegisterKey key, Predicate<PendingWriteRow> overwritten) {
+        List<PendingWriteRow> removed = tables.pendingWrites(key).stream()
                 .filter(overwritten)
                 .filter(pending -> !histories.takes(key, RegisterValue.decode(pending.value())))
-                .forEach(pending -> {
-                    recentOverwrites.add(pending.id());
-                    repetitions.noteEnded(pending);
-                    abandon(tables, pending);
-                });
+                .toList();
+        for (PendingWriteRow pending : removed) {
+            recentOverwrites.add(pending.id());
+            repetitions.noteEnded(pending);
+            abandon(tables, pending);
+        }
+        return removed;
     }
 
     /**
@@ -387,11 +391,16 @@ public final class FastWrites {
                 .mapToLong(RegisterValue.PastWrite::time)
                 .findFirst()
                 .orElse(0);
-        CompletableFuture<Void> removed = node.disk().write(tables -> {
-            // This node made both ballots, so they tell which write came first.
-            removeOverwritten(tables, key, pending -> pending.ballot().time() < time);
-            forgetKeyIfIdle(tables, key);
-        });
+        // This node made both ballots, so they tell which write came first.
+        List<PendingWriteRow> replaced = new CopyOnWriteArrayList<>();
+        CompletableFuture<Void> removed = node.disk()
+                .write(tables -> {
+                    replaced.addAll(removeOverwritten(
+                            tables, key, pending -> pending.ballot().time() < time));
+                    forgetKeyIfIdle(tables, key);
+                })
+                .thenCompose(gone -> Futures.all(replaced, pending -> repetitions.noteReplaced(pending, AT_ONCE)))
+                .thenAccept(noted -> {});
         return removed.exceptionally(failure -> {
             log.info("overwritten fast writes of {} may become conflicts: {}", key, failure.toString());
             return null;
@@ -552,9 +561,7 @@ public final class FastWrites {
                             : reupload.reupload(attempt.pending(), attempt.value())
                                     .thenCompose(Futures.ifPresent(row -> deliver(attempt.reuploaded(row)))));
         }
-        return deliver(attempt, Set.of())
-                .thenCompose(outcome ->
-                        outcome.map(result -> finish(attempt, result)).orElseGet(() -> remove(attempt.pending())));
+        return deliver(attempt, Set.of()).thenCompose(outcome -> finish(attempt, outcome));
     }
 
     /** Whether an earlier attempt has delivered the write, or another node of its former cluster. */
@@ -571,12 +578,11 @@ public final class FastWrites {
      * lose it. Every further turn is about another such version, because the key is being written meanwhile.
      *
      * @param kept versions that may be replaced now
-     * @return empty for a repetition
      */
-    private CompletableFuture<Optional<ChangeResult>> deliver(Attempt attempt, Set<VersionId> kept) {
+    private CompletableFuture<ChangeResult> deliver(Attempt attempt, Set<VersionId> kept) {
         RegisterKey key = attempt.pending().key();
         return change(attempt, kept).thenCompose(outcome -> {
-            if (!(outcome.orElse(null) instanceof ChangeResult.Refused refused)) {
+            if (!(outcome instanceof ChangeResult.Refused refused)) {
                 return completedFuture(outcome);
             }
             RegisterValue current = refused.current();
@@ -610,14 +616,13 @@ public final class FastWrites {
     }
 
     /** Several nodes deliver the same write of a former cluster, and its own rules decide if the owners cannot tell. */
-    private CompletableFuture<Optional<ChangeResult>> change(Attempt attempt, Set<VersionId> kept) {
+    private CompletableFuture<ChangeResult> change(Attempt attempt, Set<VersionId> kept) {
         PendingWriteRow pending = attempt.pending();
-        ChangeFunction change = current -> decide(attempt, kept, current);
+        DeliveryChange change =
+                new DeliveryChange(attempt.value(), attempt.former(), current -> decide(attempt, kept, current));
         Terms terms = Terms.quorum(reupload.ballots(attempt.value()), TIMEOUT);
         return attempt.former().isPresent()
-                ? node.registers()
-                        .repeat(pending.key(), pending.id(), change, terms)
-                        .thenApply(Optional::of)
+                ? node.registers().repeat(pending.key(), pending.id(), change, terms)
                 : repetitions.deliver(pending, change, terms, () -> recentOverwrites.addAll(attempt.replaced()));
     }
 
@@ -631,6 +636,8 @@ public final class FastWrites {
             return replacement.write();
         } else if (verdict == FileRules.Plain.CONFLICT_FIRST) {
             return ChangeFunction.Refuse.forNow("the current version must be kept as a conflict first");
+        } else if (verdict == FileRules.Plain.JOINS_HISTORY) {
+            return DeliveryChange.JOINS_HISTORY;
         }
         return verdict == FileRules.Plain.UNCHANGED
                 ? new ChangeFunction.Keep()

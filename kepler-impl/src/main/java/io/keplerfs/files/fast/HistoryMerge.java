@@ -247,7 +247,24 @@ final class HistoryMerge {
      * or an older one brings back no version that was removed.
      */
     private CompletableFuture<ChangeResult.Done> recordAsDelivered(VersionId write) {
-        return writer.committer.repeat(key, write, current -> sameVersions(current, write), TIMEOUT);
+        ChangeFunction record = new ChangeFunction() {
+            @Override
+            public Decision apply(RegisterValue current) {
+                return sameVersions(current, write);
+            }
+
+            /** The write has lost against a version before the key had a history. */
+            @Override
+            public Decision refusedBefore(byte[] outcome) {
+                return new Keep();
+            }
+
+            @Override
+            public long missesRequestsUpToMillis() {
+                return doubt.mergedMillis().orElse(0);
+            }
+        };
+        return writer.committer.repeat(key, write, record, TIMEOUT);
     }
 
     private ChangeFunction.Decision sameVersions(RegisterValue current, VersionId write) {

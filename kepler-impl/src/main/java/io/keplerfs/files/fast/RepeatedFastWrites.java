@@ -14,25 +14,23 @@ import io.keplerfs.files.format.StoredVersion;
 import io.keplerfs.spi.PendingWriteRow;
 import io.keplerfs.spi.RegisterKey;
 import io.keplerfs.values.VersionId;
+import java.time.Duration;
 import java.util.Map;
-import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
 
 /**
  * Keeps a fast write from happening twice. A proxy can repeat a request through any node, and that node answers before it asks anybody. So
- * the delivery finds out whether the write is new. Its prepare round tells that, unless the owners remember the write or have forgotten
- * writes of its age. Only then are they asked again. Thread-safe.
+ * the delivery finds out whether the write is new, as a retry does. This class remembers what the deliveries have found. Thread-safe.
  */
 final class RepeatedFastWrites {
-    /** A write that is forgotten here is still known to the owners, unless a later write replaced it before its delivery. */
+    /** A write that is forgotten here is still in the ledger. */
     private static final int MOST_WRITES = 10_000;
 
     private enum State {
-        /** Its request claimed to be the first attempt, and this node has not sent it to any owner. */
-        UNSENT,
         /** The owners have shown that it is no repetition. */
         NEW,
         /** This node has delivered it, kept it as a conflict, or taken a write that replaces it. */
@@ -46,7 +44,7 @@ final class RepeatedFastWrites {
             .<Map.Entry<RegisterKey, VersionId>, State>build()
             .asMap();
 
-    /** The pending writes whose ids are from before this node's start. An earlier run may have taken them and seen them replaced. */
+    /** Without ledgers: the pending writes whose ids are from before this node's start. An earlier run may have seen them replaced. */
     private final Set<Map.Entry<RegisterKey, VersionId>> olderThanMemory = ConcurrentHashMap.newKeySet();
 
     private final long startNanos;
@@ -58,9 +56,9 @@ final class RepeatedFastWrites {
     }
 
     void noteFirstAttempt(RegisterKey key, VersionId write) {
-        states.put(Map.entry(key, write), State.UNSENT);
+
         long startMillis = loop.time().millis() - TimeUnit.NANOSECONDS.toMillis(loop.nanoTime() - startNanos);
-        if (write.notBeforeMillis().orElse(startMillis) < startMillis) {
+        if (!registers.hasLedgers() && write.notBeforeMillis().orElse(startMillis) < startMillis) {
             olderThanMemory.add(Map.entry(key, write));
         }
     }
@@ -82,56 +80,41 @@ final class RepeatedFastWrites {
      * Applies the change that delivers a pending write.
      *
      * @param whenNew runs before the change of a write that has turned out to be new
-     * @return empty if the write is the repetition of one that a majority has accepted
      */
-    CompletableFuture<Optional<ChangeResult>> deliver(
-            PendingWriteRow pending, ChangeFunction change, Terms terms, Runnable whenNew) {
-        ChangeFunction asNew = current -> {
+    CompletableFuture<ChangeResult> deliver(
+            PendingWriteRow pending, DeliveryChange change, Terms terms, Runnable whenNew) {
+        DeliveryChange asNew = change.asNew(current -> {
             if (!StoredVersion.idOf(current).equals(pending.id())
                     && states.compute(nameOf(pending), (name, old) -> old == State.ENDED ? old : State.NEW)
                             == State.NEW) {
                 whenNew.run();
             }
             return change.apply(current);
-        };
-        if (isNew(pending)) {
-            return repeat(pending, asNew, terms);
-        } else if (olderThanMemory.contains(nameOf(pending))) {
-            return askOwners(pending, change, asNew, terms);
+        });
+        ChangeFunction inDoubt = current -> inDoubt(pending.id(), change.apply(current), current);
+        Supplier<CompletableFuture<ChangeResult>> repeat =
+                () -> registers.repeat(pending.key(), pending.id(), isNew(pending) ? asNew : inDoubt, terms);
+        if (isNew(pending) || olderThanMemory.contains(nameOf(pending))) {
+            return repeat.get();
         }
         Deadline deadline = Deadline.after(loop, terms.timeout());
+        // An attempt that has used up its time has found too few owners, and their silence proves nothing.
         return registers
                 .change(pending.key(), pending.id(), asNew, terms.then(true, terms.route(), terms.timeout()))
-                .thenCompose(result -> {
-                    // An attempt that has used up its time has found too few owners, and their silence proves nothing.
-                    if (!(result instanceof ChangeResult.Indeterminate)
-                            || deadline.left().compareTo(terms.timeout().dividedBy(2)) < 0) {
-                        return completedFuture(Optional.of(result));
-                    }
-                    return isNew(pending) ? repeat(pending, asNew, terms) : askOwners(pending, change, asNew, terms);
-                });
+                .thenCompose(result -> result instanceof ChangeResult.Indeterminate
+                                && deadline.left().compareTo(terms.timeout().dividedBy(2)) >= 0
+                        ? repeat.get()
+                        : completedFuture(result));
     }
 
-    private CompletableFuture<Optional<ChangeResult>> askOwners(
-            PendingWriteRow pending, ChangeFunction change, ChangeFunction asNew, Terms terms) {
-        return registers.recall(pending.key(), pending.id(), terms.timeout()).thenCompose(known -> {
-            if (known == Registers.Recollection.NONE && !olderThanMemory.contains(nameOf(pending))) {
-                return repeat(pending, asNew, terms);
-            } else if (known == Registers.Recollection.REMEMBERED && states.get(nameOf(pending)) == State.UNSENT) {
-                return registers
-                        .witnesses(pending.key(), pending.id(), terms.timeout())
-                        .thenCompose(witnesses -> witnesses == Registers.Witnesses.MAJORITY
-                                ? completedFuture(Optional.empty())
-                                : repeatInDoubt(pending, change, terms));
-            }
-            return repeatInDoubt(pending, change, terms);
-        });
-    }
-
-    private CompletableFuture<Optional<ChangeResult>> repeatInDoubt(
-            PendingWriteRow pending, ChangeFunction change, Terms terms) {
-        states.remove(nameOf(pending), State.UNSENT);
-        return repeat(pending, current -> inDoubt(pending.id(), change.apply(current), current), terms);
+    /** Enters a pending write into the ledger as done, because a later write through this node has replaced it. Never fails. */
+    CompletableFuture<?> noteReplaced(PendingWriteRow pending, Duration timeout) {
+        if (!registers.hasLedgers()) {
+            return completedFuture(true);
+        }
+        return registers
+                .change(pending.key(), pending.id(), true, current -> new ChangeFunction.Keep(), false, timeout)
+                .handle((noted, failure) -> true);
     }
 
     /** A write that may have happened gives way to every version that may have followed it, and becomes a conflict. */
@@ -142,11 +125,6 @@ final class RepeatedFastWrites {
         return mayHaveFollowed && !(decision instanceof ChangeFunction.Keep)
                 ? new ChangeFunction.Refuse("it may have happened before " + current.id())
                 : decision;
-    }
-
-    private CompletableFuture<Optional<ChangeResult>> repeat(
-            PendingWriteRow pending, ChangeFunction change, Terms terms) {
-        return registers.repeat(pending.key(), pending.id(), change, terms).thenApply(Optional::of);
     }
 
     private static Map.Entry<RegisterKey, VersionId> nameOf(PendingWriteRow pending) {

@@ -79,12 +79,12 @@ public record CurrentVersionReader(
     }
 
     /**
-     * The highest fencing token of a register that has this value. An unconditional put leaves the token out of its value, and the owners
+     * The highest fencing token of a register that has this value. At format level 6, an unconditional put leaves the token out of its value, and the owners
      * remember it beside that. They would tell it only with a promise, which disturbs writers. So only a node that is no owner asks for one.
      */
     public CompletableFuture<OptionalLong> token(RegisterKey key, RegisterValue value, NodeId self, Duration timeout) {
         OptionalLong own = Manifest.tokenOf(value);
-        if (value.overwrittenAt() == 0) {
+        if (value.hasLedger() || value.overwrittenAt() == 0) {
             return CompletableFuture.completedFuture(own);
         } else if (!views.ownersOf(key).owners().contains(self)) {
             ChangeFunction onlyLook = current -> new ChangeFunction.Refuse("it only asks for the token");

@@ -5,7 +5,6 @@ import static java.util.concurrent.CompletableFuture.failedFuture;
 
 import com.google.common.math.LongMath;
 import io.keplerfs.BucketSettings;
-import io.keplerfs.Consistency;
 import io.keplerfs.ForbiddenException;
 import io.keplerfs.IndeterminateException;
 import io.keplerfs.Notes;
@@ -241,7 +240,7 @@ public final class QuotaGuard {
                     .thenCompose(growth -> meter.admit(withSpare, growth, true)
                             .thenCompose(hasRoom -> hasRoom
                                     ? completedFuture(growth)
-                                    : unlessRepeated(put, refusal(put.register(), quota, meter.used(), growth))));
+                                    : failedFuture(refusal(put.register(), quota, meter.used(), growth))));
         });
     }
 
@@ -253,18 +252,7 @@ public final class QuotaGuard {
                         .thenCompose(limit -> meter.admit(limit, growth, reserves))
                         .thenCompose(hasRoom -> hasRoom
                                 ? completedFuture(growth)
-                                : unlessRepeated(put, refusal(put.register(), quota, meter.used(), growth))));
-    }
-
-    /** A proxy may have repeated the request whose first arrival has filled the quota. That adds nothing, as a retry does. */
-    private CompletableFuture<Tally> unlessRepeated(PutTarget put, ForbiddenException refusal) {
-        Optional<VersionId> id = put.options().version();
-        return id.isEmpty() || put.isFast() || put.options().isRetry()
-                ? failedFuture(refusal)
-                : loop.onLoop(versions.summary(
-                                put.register(), Consistency.QUORUM, put.call().left()))
-                        .thenCompose(current ->
-                                current.names(id.get()) ? completedFuture(Tally.ofWrite(0, 0)) : failedFuture(refusal));
+                                : failedFuture(refusal(put.register(), quota, meter.used(), growth))));
     }
 
     /** Completes on the loop with the quota that holds for this write. It looks for {@link SpareFiles} only if the write needs some. */

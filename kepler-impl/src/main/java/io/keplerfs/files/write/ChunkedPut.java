@@ -7,17 +7,16 @@ import io.keplerfs.Consistency;
 import io.keplerfs.Durability;
 import io.keplerfs.FileInfo;
 import io.keplerfs.InvalidRequestException;
+import io.keplerfs.KeplerException;
 import io.keplerfs.Notes;
 import io.keplerfs.PutOptions;
 import io.keplerfs.UnavailableException;
 import io.keplerfs.base.async.CompletionFailures;
-import io.keplerfs.base.async.Futures;
 import io.keplerfs.base.async.Loop;
 import io.keplerfs.base.async.OutOfMemory;
 import io.keplerfs.base.wire.BucketNames;
 import io.keplerfs.cluster.register.Registers;
 import io.keplerfs.cluster.register.value.BallotWindow;
-import io.keplerfs.cluster.register.value.RegisterValue;
 import io.keplerfs.files.content.FileEncryption;
 import io.keplerfs.files.content.RunningUploads;
 import io.keplerfs.files.content.Upload;
@@ -80,10 +79,14 @@ public record ChunkedPut(
             PutTarget put, Function<Upload, CompletableFuture<Manifest>> chunker, CommitGate gate) {
         var checkKey =
                 encryption.beforeCommit(BucketNames.bucketOf(put.register().bucket()), put.options());
-        return checkConditionEarly(put)
-                .thenCompose(holds -> registers.chosenOrNewVersion(put.options().version()))
+        Supplier<CompletableFuture<FileInfo>> store = () -> registers
+                .chosenOrNewVersion(put.options().version())
                 .thenCompose(version -> uploads.begin(put.register(), put.options())
                         .thenCompose(commit -> storeAndCommit(put, version, commit, chunker, checkKey, gate)));
+        return earlyRefusal(put)
+                .thenCompose(refusal -> refusal.isPresent()
+                        ? committer.refuse(put, refusal.get())
+                        : committer.unlessOverQuota(put, store.get()));
     }
 
     /** The same for an append, which has checked its condition, and has chosen its id and its upload. */
@@ -123,24 +126,20 @@ public record ChunkedPut(
     }
 
     /** Saves the caller from sending gigabytes towards a refusal. The check at the commit is the one that counts. */
-    public CompletableFuture<Boolean> checkConditionEarly(PutTarget put) {
+    public CompletableFuture<Optional<KeplerException>> earlyRefusal(PutTarget put) {
         WriteCondition condition = put.condition();
         if (condition.isNone() || put.options().isRetry()) {
-            return completedFuture(true);
+            return completedFuture(Optional.empty());
         }
         return versions.summary(put.register(), Consistency.QUORUM, put.call().left())
-                .thenCompose(current -> Futures.start(() -> {
-                            condition.check(put.register(), current, StoredVersion.listed(current));
-                            return completedFuture(true);
-                        })
-                        .exceptionallyCompose(refusal -> mayBeRepetition(put, current)
-                                .thenCompose(goesOn -> goesOn ? completedFuture(true) : failedFuture(refusal))));
-    }
-
-    /** If a proxy has repeated the request, the condition may fail because of the write itself. The commit finds that out. */
-    private CompletableFuture<Boolean> mayBeRepetition(PutTarget put, RegisterValue current) {
-        return new RepetitionCheck(committer, put.options().version(), put.call())
-                .isRemembered(put.register(), Optional.of(current));
+                .thenApply(current -> {
+                    try {
+                        condition.check(put.register(), current, StoredVersion.listed(current));
+                        return Optional.empty();
+                    } catch (KeplerException refusal) {
+                        return Optional.of(refusal);
+                    }
+                });
     }
 
     private CompletableFuture<Manifest> addNotesAtEnd(Manifest manifest, PutOptions options) {

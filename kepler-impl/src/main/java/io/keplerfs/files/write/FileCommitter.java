@@ -7,8 +7,10 @@ import io.keplerfs.Consistency;
 import io.keplerfs.DeleteOptions;
 import io.keplerfs.Durability;
 import io.keplerfs.FileInfo;
+import io.keplerfs.ForbiddenException;
 import io.keplerfs.IndeterminateException;
 import io.keplerfs.InvalidRequestException;
+import io.keplerfs.KeplerException;
 import io.keplerfs.NotFoundException;
 import io.keplerfs.PutOptions;
 import io.keplerfs.Receipt;
@@ -31,7 +33,9 @@ import io.keplerfs.files.commit.CommitOutcome;
 import io.keplerfs.files.commit.CommitRequest;
 import io.keplerfs.files.commit.FileChange;
 import io.keplerfs.files.commit.FileCommit;
+import io.keplerfs.files.commit.FileOutcome;
 import io.keplerfs.files.commit.FileRules;
+import io.keplerfs.files.commit.FirstAnswers;
 import io.keplerfs.files.commit.HistoryWriter;
 import io.keplerfs.files.commit.WriteForwarder;
 import io.keplerfs.files.content.Upload;
@@ -136,7 +140,7 @@ public record FileCommitter(
     /** Commits a put at the owners, under one of these ballots. Every put, copy, append and completed upload passes here. */
     CompletableFuture<Written> commit(PutTarget put, VersionId version, Manifest sent, BallotWindow ballots) {
         RegisterKey key = put.register();
-        Terms terms = Terms.of(put.options(), ballots, put.call(), put.call().left());
+        Terms terms = termsOf(put, version, ballots);
         boolean hasOwnId = put.options().version().isPresent();
         return Futures.start(() -> {
             FileChange.Origin origin = FileChange.Origin.of(put);
@@ -148,11 +152,14 @@ public record FileCommitter(
             return afterMoves(
                             new CommitRequest(key, version, manifest, put.condition(), origin, hasOwnId, terms),
                             put.call())
-                    .thenApply(committed -> {
+                    .thenCompose(committed -> {
                         Manifest stored = origin == FileChange.Origin.PATCH
                                 ? asStored(committed.done().value(), version, manifest)
                                 : manifest;
-                        return new Written(stored.info(key, version, committed.versioned()), committed.done());
+                        return firstAnswer(
+                                put,
+                                manifest,
+                                new Written(stored.info(key, version, committed.versioned()), committed.done()));
                     });
         });
     }
@@ -177,6 +184,59 @@ public record FileCommitter(
                                                                 request.terms().route(),
                                                                 call.left())),
                                                 call))));
+    }
+
+    private Terms termsOf(PutTarget put, VersionId version, BallotWindow ballots) {
+        Terms terms = Terms.of(put.options(), ballots, put.call(), put.call().left());
+        return put.isStep()
+                ? put.attemptOf()
+                        .map(terms::with)
+                        .orElse(terms)
+                        .asStep(version, loop.time().millis())
+                : terms;
+    }
+
+    /** Another attempt may have been committed in place of the manifest that this one has sent. */
+    private CompletableFuture<Written> firstAnswer(PutTarget put, Manifest sent, Written written) {
+        ChangeResult.Done done = written.done();
+        boolean isOwn = FileOutcome.in(done, written.file().version())
+                .map(outcome -> outcome.fits(sent))
+                .orElse(!done.value().hasLedger());
+        return isOwn
+                ? completedFuture(written)
+                : answers()
+                        .describe(
+                                put.register(), done, written.file(), put.call().left())
+                        .thenApply(file -> new Written(file, done));
+    }
+
+    FirstAnswers answers() {
+        return new FirstAnswers(history, versions);
+    }
+
+    /** Ends a put that has failed before its commit. It succeeds if an earlier attempt has happened. See {@link FirstAnswers#refuse}. */
+    CompletableFuture<FileInfo> refuse(PutTarget put, KeplerException failure) {
+        if (put.options().version().isEmpty()
+                || put.isFast()
+                || put.attemptOf().isPresent()
+                || !FileOutcome.isRefusal(failure)) {
+            return failedFuture(failure);
+        }
+        VersionId version = put.options().version().get();
+        // The content may have taken any time.
+        put.call().deadline.restart();
+        return answers()
+                .refuse(put.register(), version, termsOf(put, version, BallotWindow.ANY), failure)
+                .thenCompose(done -> answers()
+                        .describe(put.register(), version, done, put.call().left())
+                        .thenApply(file -> file.withReceipt(receipt(put, done, null))));
+    }
+
+    /** The quota is asked before the commit. An earlier attempt may have filled it. */
+    CompletableFuture<FileInfo> unlessOverQuota(PutTarget put, CompletableFuture<FileInfo> written) {
+        return written.exceptionallyCompose(Futures.recover(
+                ForbiddenException.class,
+                refused -> refused.isQuotaExceeded() ? refuse(put, refused) : failedFuture(refused)));
     }
 
     /** @param chunks null for a file that is stored within its manifest */
@@ -325,7 +385,7 @@ public record FileCommitter(
         return delete(register, WriteCondition.of(options), version, Terms.of(options, patience, left));
     }
 
-    /** Deletes the version that is current at the commit. A repetition that cannot tell whether there was a file says that there was. */
+    /** Deletes the version that is current at the commit. Below format level 7, a repetition that cannot tell whether there was a file says that there was. */
     CompletableFuture<Boolean> delete(RegisterKey register, WriteCondition condition, VersionId version, Terms terms) {
         Manifest marker = Manifest.marker(version, WriteTime.now(loop));
         CommitRequest request =

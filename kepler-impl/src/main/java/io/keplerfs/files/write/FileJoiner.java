@@ -416,15 +416,8 @@ public final class FileJoiner {
     /** A source is gone, or too short. An earlier request with the same id may have found it, and may even have replaced it. */
     private CompletableFuture<FileInfo> earlierAttempt(
             String bucket, String key, PutOptions options, CallContext call, KeplerException gone) {
-        RepetitionCheck repetitions = new RepetitionCheck(put.committer(), options.version(), call);
         return buckets.registerOf(bucket, key, call.left())
-                .thenCompose(register -> options.isRetry()
-                        ? repetitions.resolve(register)
-                        : repetitions
-                                .isRemembered(register, Optional.empty())
-                                .thenCompose(inDoubt -> repetitions.resolveIf(inDoubt, register)))
-                .thenCompose(earlier ->
-                        earlier.map(CompletableFuture::completedFuture).orElseGet(() -> failedFuture(gone)));
+                .thenCompose(register -> put.committer().refuse(new PutTarget(register, options, call), gone));
     }
 
     /** Reads the version that a piece names. */

@@ -163,12 +163,16 @@ public record FilePut(
         if (put.isFast() && sizeBytes > 0 && !node.store().usage().hasRoomForNew(sizeBytes)) {
             return CompletableFuture.failedFuture(noRoomForFast(put));
         }
-        return node.registers()
-                .chosenOrNewVersion(put.options().version())
-                .thenCompose(version -> quotas.commitInline(
-                        put,
-                        sizeBytes,
-                        () -> compression.toStore(content).thenCompose(stored -> commit(put, version, stored))));
+        return committer.unlessOverQuota(
+                put,
+                node.registers()
+                        .chosenOrNewVersion(put.options().version())
+                        .thenCompose(version -> quotas.commitInline(
+                                put,
+                                sizeBytes,
+                                () -> compression
+                                        .toStore(content)
+                                        .thenCompose(stored -> commit(put, version, stored)))));
     }
 
     /** A fast put passes no commit at the owners, which checks the space for all others. */

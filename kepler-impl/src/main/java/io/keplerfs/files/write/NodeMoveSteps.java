@@ -105,9 +105,7 @@ record NodeMoveSteps(
 
     @Override
     public CompletableFuture<Boolean> hasHappened(String key, VersionId write) {
-        return new RepetitionCheck(paths.files(), Optional.of(write), call)
-                .resolve(register(key))
-                .thenApply(Optional::isPresent);
+        return paths.files().answers().hasHappened(register(key), write, call.left());
     }
 
     @Override

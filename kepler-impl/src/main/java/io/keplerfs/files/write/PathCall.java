@@ -6,6 +6,7 @@ import static java.util.concurrent.CompletableFuture.failedFuture;
 import io.keplerfs.DeleteOptions;
 import io.keplerfs.FileInfo;
 import io.keplerfs.IndeterminateException;
+import io.keplerfs.KeplerException;
 import io.keplerfs.ListOptions;
 import io.keplerfs.NotFoundException;
 import io.keplerfs.Notes;
@@ -16,8 +17,7 @@ import io.keplerfs.base.async.Futures;
 import io.keplerfs.cluster.register.Terms;
 import io.keplerfs.cluster.register.value.BallotWindow;
 import io.keplerfs.cluster.register.value.RegisterValue;
-import io.keplerfs.cluster.register.value.SeenWrites;
-import io.keplerfs.cluster.register.value.WriteFateResult;
+import io.keplerfs.cluster.register.value.WriteRequest;
 import io.keplerfs.files.commit.WriteTurns;
 import io.keplerfs.files.context.CallContext;
 import io.keplerfs.files.context.ManifestCommitter;
@@ -57,10 +57,9 @@ final class PathCall {
     private final PathChange change;
     private final PutOptions asked;
     private final VersionId id;
-    private final RepetitionCheck repetitions;
 
-    /** Such a request may be the copy of one that was declined, and whose caller has taken the single steps since. */
-    private final boolean isLate;
+    /** Whether a claim under this id is known to have happened. The outcome of the request is then that of its move. */
+    private volatile boolean hasClaim;
 
     PathCall(NodeMoveSteps steps, String key, PathChange change, PutOptions asked, VersionId id) {
         this.steps = steps;
@@ -71,12 +70,33 @@ final class PathCall {
         this.change = change;
         this.asked = asked;
         this.id = id;
-        this.repetitions = new RepetitionCheck(paths.files(), asked.version(), call);
-        this.isLate = repetitions.isUrgent() && !asked.isRetry();
+    }
+
+    CompletableFuture<Boolean> run() {
+        return inTurn().exceptionallyCompose(Futures.recover(KeplerException.class, this::refuse));
+    }
+
+    /** A copy of a declined request must not change the next file of that name. And an earlier attempt may be the reason to decline. */
+    private CompletableFuture<Boolean> refuse(KeplerException failure) {
+        if (hasClaim || asked.version().isEmpty()) {
+            return failedFuture(failure);
+        }
+        return paths.files()
+                .answers()
+                .refuse(register, id, terms(), failure)
+                .thenCompose(done -> change instanceof PathChange.Move move ? resume(move) : completedFuture(true));
+    }
+
+    /** A file system takes the single steps after a decline. So an id that it has chosen is spent for good, also within this process. */
+    private Terms terms() {
+        Terms terms = Terms.of(asked, BallotWindow.ANY, call, call.left());
+        return asked.version().isEmpty() || terms.clientOf(id).isPresent()
+                ? terms
+                : terms.with(WriteRequest.retry(id, paths.node().loop().time().millis()));
     }
 
     /** A move that replaces its target has the turn of that too. All calls take their two turns in the order of the keys. */
-    CompletableFuture<Boolean> run() {
+    private CompletableFuture<Boolean> inTurn() {
         WriteTurns queues = paths.edits().queues();
         if (!isOrdinary(key)
                 || (change instanceof PathChange.Move move
@@ -88,8 +108,8 @@ final class PathCall {
         } else if (change instanceof PathChange.Move move && move.replaces()) {
             RegisterKey target = steps.register(move.targetKey());
             return key.compareTo(move.targetKey()) < 0
-                    ? queues.inTurn(register, seen -> queues.inTurn(target, ofTarget -> untilWon(seen)))
-                    : queues.inTurn(target, ofTarget -> queues.inTurn(register, this::untilWon));
+                    ? queues.inTurn(register, () -> queues.inTurn(target, this::untilWon))
+                    : queues.inTurn(target, () -> queues.inTurn(register, this::untilWon));
         }
         return queues.inTurn(register, this::untilWon);
     }
@@ -98,7 +118,7 @@ final class PathCall {
         return !key.endsWith("/") && !key.contains(ReservedKeys.DIRECTORY + "/");
     }
 
-    private CompletableFuture<Boolean> untilWon(SeenWrites seen) {
+    private CompletableFuture<Boolean> untilWon() {
         if (call.isOver() || call.deadline.isOver()) {
             return failedFuture(call.demand.refusal("the change of " + ManifestCommitter.name(register)
                     + " has not had its turn among other writers within "
@@ -111,33 +131,13 @@ final class PathCall {
         return paths.files()
                 .versions()
                 .newest(register, call.left())
-                .thenCompose(current -> hasHappened(current, seen)
-                        .thenCompose(hasHappened -> hasHappened
-                                ? completedFuture(true)
-                                : requireReady(current, wasKept, beganMillis)
-                                        .thenCompose(file ->
-                                                replaced.thenCompose(target -> attempt(current, file, target)))))
+                .thenCompose(current -> paths.files().answers().isAnsweredIn(current, id, terms())
+                        ? this.<Boolean>decline("an earlier attempt of the request was answered")
+                        : requireReady(current, wasKept, beganMillis)
+                                .thenCompose(file -> replaced.thenCompose(target -> attempt(current, file, target))))
                 .thenComposeAsync(
-                        hasWon -> hasWon ? completedFuture(true) : untilWon(seen),
+                        hasWon -> hasWon ? completedFuture(true) : untilWon(),
                         paths.node().loop()::execute);
-    }
-
-    /** Whether another request with this id has made the change. It declines a move whose one claim has come to nothing. */
-    private CompletableFuture<Boolean> hasHappened(RegisterValue current, SeenWrites seen) {
-        return (asked.isRetry() ? completedFuture(true) : repetitions.look(register, current, seen))
-                .thenCompose(inDoubt -> {
-                    if (!inDoubt) {
-                        return completedFuture(false);
-                    } else if (change instanceof PathChange.Move move) {
-                        return repetitions
-                                .fate(register)
-                                .thenCompose(claim -> claim.fate() == WriteFateResult.Fate.NEVER
-                                        ? completedFuture(false)
-                                        : resume(move))
-                                .exceptionallyCompose(Futures.translate(UnavailableException.class, this::inDoubt));
-                    }
-                    return steps.hasHappened(key, id);
-                });
     }
 
     private IndeterminateException inDoubt(UnavailableException cause) {
@@ -156,8 +156,8 @@ final class PathCall {
     private CompletableFuture<FileInfo> requireReady(
             RegisterValue current, CompletableFuture<Boolean> wasKept, long beganMillis) {
         Optional<FileInfo> file = StoredVersion.current(current).map(version -> version.info(register));
-        if (file.isEmpty() || isLate) {
-            return decline(isLate ? "the request has arrived late" : "it is no file");
+        if (file.isEmpty()) {
+            return decline("it is no file");
         }
         boolean isOlder = current.millis() < beganMillis - CLOCK_MARGIN.toMillis();
         return (isOlder ? wasKept : isDirectoryKept())
@@ -230,10 +230,12 @@ final class PathCall {
 
     /** Completes with false if another write was first. */
     private CompletableFuture<Boolean> attempt(RegisterValue current, FileInfo file, VersionId replaced) {
-        if (asked.version().isPresent() && !replaced.equals(id) && paths.spent().forbids(id, current)) {
+        boolean needsSpentIds =
+                asked.version().isPresent() && !paths.node().registers().hasLedgers();
+        if (needsSpentIds && !replaced.equals(id) && paths.spent().forbids(id, current, asked.isRetry())) {
             return decline("another copy of the request may have been answered");
         }
-        Terms terms = Terms.of(asked, BallotWindow.ANY, call, call.left());
+        Terms terms = terms().asStep(id, paths.node().loop().time().millis());
         Notes notes = file.notes();
         if (change instanceof PathChange.Move move) {
             if (replaced.equals(id)) {
@@ -247,7 +249,7 @@ final class PathCall {
         } else if (change instanceof PathChange.SetAttributes set) {
             Map<String, String> pairs = new HashMap<>(notes.pairs());
             pairs.putAll(set.notes());
-            boolean leavesNoTrace = asked.version().isPresent() && pairs.equals(notes.pairs());
+            boolean leavesNoTrace = needsSpentIds && pairs.equals(notes.pairs());
             return race(file, changeNotes(current, new Notes(notes.tag(), pairs, notes.hold()), terms))
                     .thenCompose(won -> won.isPresent() && leavesNoTrace
                             ? paths.spent().spend(id).thenApply(told -> true)
@@ -272,6 +274,7 @@ final class PathCall {
 
     /** @param stored has the claim of another request with this id if that was first */
     private CompletableFuture<Boolean> finish(PathChange.Move move, MoveClaim claim, RegisterValue stored) {
+        hasClaim = true;
         Optional<StoredVersion> source = StoredVersion.current(stored)
                 .filter(version -> MoveClaim.on(version.info(register)).equals(Optional.of(claim)))
                 .map(StoredVersion::detached);
@@ -287,6 +290,7 @@ final class PathCall {
 
     /** Ends the move of an earlier request. If its claim is no longer on the source, the target tells what has become of it. */
     private CompletableFuture<Boolean> resume(PathChange.Move move) {
+        hasClaim = true;
         return steps.find(key)
                 .thenCompose(source -> source.flatMap(MoveClaim::everOn)
                         .filter(claim -> claim.id().equals(id))

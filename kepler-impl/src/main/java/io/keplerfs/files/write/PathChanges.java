@@ -12,6 +12,7 @@ import io.keplerfs.UnavailableException;
 import io.keplerfs.base.async.Deadline;
 import io.keplerfs.base.async.Futures;
 import io.keplerfs.base.async.Times;
+import io.keplerfs.cluster.register.level6.SpentIds;
 import io.keplerfs.files.admission.Demand;
 import io.keplerfs.files.commit.FileEdits;
 import io.keplerfs.files.commit.FileRules;
@@ -68,9 +69,10 @@ public record PathChanges(
         Supplier<CompletableFuture<?>> attempt = () ->
                 stepsIn(bucket, "", call).thenCompose(steps -> new PathCall(steps, key, change, options, id).run());
         // Nobody can repeat a request whose id this node has made.
-        CompletableFuture<?> changed = options.version().isPresent()
-                ? spent.once(id, Objects.hash(bucket, key, change), attempt)
-                : attempt.get();
+        CompletableFuture<?> changed =
+                options.version().isPresent() && !node.registers().hasLedgers()
+                        ? spent.once(id, Objects.hash(bucket, key, change), attempt)
+                        : attempt.get();
         return changed.thenApply(done -> id);
     }
 

@@ -26,10 +26,7 @@
  * directory needs a marker. The file system then takes the steps itself, as it does if the application has wrapped the
  * {@code Bucket}.
  *
- * <p>A repeated request finds its first attempt in the file, by its id. But a declined request leaves no trace there,
- * so the node tells its id to the other nodes, which decline its repetitions ({@code SpentIds}). A node may miss that
- * message. So a request that is older than a second, or than the node's start, changes only a value that is older than
- * its id.
+ * <p>A repeated request finds its first attempt in the ledger of the file, even if that attempt was declined.
  *
  * <p>A caller that reads a busy file and then changes it could lose every race. {@code RightOfWay} then holds the other
  * writers back for a short time.

@@ -1,18 +1,16 @@
 package io.keplerfs.cluster.register.value;
 
+import io.keplerfs.values.VersionId;
 import java.util.List;
+import java.util.Optional;
 
 /**
  * Computes the new value of a register from the current one. It runs on the loop, perhaps several times, and must be quick. If it
- * writes, its last run is on the value that the write has replaced. That run may decide otherwise than the one that wrote, if it
- * depends on more than its argument. Such a change takes its outcome from {@link #happened}.
+ * writes, its outcome is in the {@link Ledger}. At format level 6, its last run is on the value that the write has replaced.
  */
 @FunctionalInterface
 public interface ChangeFunction {
     Decision apply(RegisterValue current);
-
-    /** Is told the value that was stored, if an attempt of this node turns out to have happened after it was in doubt. */
-    default void happened(RegisterValue stored) {}
 
     /**
      * Whether the change depends on the current value. If not, the first attempt skips the prepare round and applies
@@ -25,6 +23,31 @@ public interface ChangeFunction {
     /** Whether another request with the same id may have been committed, although this one claims to be the first attempt. */
     default boolean mayBeRepeated() {
         return false;
+    }
+
+    /**
+     * What the {@link Ledger} keeps about the decision that {@link #apply} has made last, beside whether it was a refusal.
+     *
+     * @return at most 32 bytes. Empty if the decision writes nothing and is no answer to the request, which may then still run
+     */
+    default Optional<byte[]> outcomeOf(Decision decision) {
+        boolean isAnswer = decision instanceof Refuse refuse ? !refuse.forNow() : !(decision instanceof Decline);
+        return isAnswer ? Optional.of(new byte[0]) : Optional.empty();
+    }
+
+    /** Takes the place of {@link #apply} for a request that was refused before, with this outcome. It must not write. */
+    default Decision refusedBefore(byte[] outcome) {
+        return new Refuse("an earlier attempt of this request was refused");
+    }
+
+    /** The writes that this one has replaced before they reached the register. The ledger keeps them as done, whatever becomes of this one. */
+    default List<VersionId> replacedWrites() {
+        return List.of();
+    }
+
+    /** For a write from another cluster: the ledger lacks the requests which that cluster has taken up to this time. */
+    default long missesRequestsUpToMillis() {
+        return 0;
     }
 
     /** Whether the change writes on nearly any value. An owner then saves a round trip if it does, and loses some time if not. */

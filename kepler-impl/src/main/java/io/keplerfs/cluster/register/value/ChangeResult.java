@@ -5,7 +5,9 @@ import io.keplerfs.UnavailableException;
 import io.keplerfs.base.async.Futures;
 import io.keplerfs.spi.Ballot;
 import io.keplerfs.values.NodeId;
+import io.keplerfs.values.VersionId;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Supplier;
@@ -58,6 +60,11 @@ public sealed interface ChangeResult {
             List<NodeId> unacked,
             CompletionStage<List<NodeId>> missing)
             implements ChangeResult {
+        /** The details that the ledger has about this write. Empty if it has none, as below format level 7. */
+        public Optional<byte[]> outcomeOf(VersionId write) {
+            return value.ledger().find(write).map(Ledger.Entry::outcome).filter(bytes -> bytes.length > 0);
+        }
+
         /** The result of a write that {@code value} was built on. */
         public Done asSuperseded() {
             return new Done(value, ballot, true, acked, unacked, missing);

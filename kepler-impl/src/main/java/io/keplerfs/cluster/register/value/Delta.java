@@ -23,7 +23,7 @@ public final class Delta {
     private static final int BLOCK_BYTES = 64;
 
     /** The largest payload, and more than the largest head. */
-    private static final int MAX_VALUE_BYTES = RegisterValue.MAX_PAYLOAD_BYTES + 1024;
+    private static final int MAX_VALUE_BYTES = RegisterValue.MAX_PAYLOAD_BYTES + (17 << 10);
 
     private Delta() {}
 

@@ -11,14 +11,15 @@ import java.util.Comparator;
 import java.util.List;
 
 /**
- * Remembers which writes an owner of a register has accepted, and their ancestors. A writer that does not know whether
- * its write happened learns from it that it may have. See docs/internals/protocol.md#at-most-once, rules c and d.
+ * What an owner knows about a register beside its value. At format level 6, that includes the writes which it has accepted, and their
+ * ancestors. A value with a {@link Ledger} replaces that list.
  *
  * <pre>
  * format      u8, 1
- * flags       u8, bit 0 = inherited, bit 1 = fenced
+ * flags       u8, bit 0 = inherited, bit 1 = fenced, bit 2 = hides, which needs format level 7
  * forgotten   long
  * fence       long, only if fenced
+ * hidden      long, only if it hides
  * marks       list of (uuid id, long time), latest first
  * </pre>
  *
@@ -31,9 +32,11 @@ import java.util.List;
  *     knows the value but does not vote for it
  * @param fence highest fencing token of any value that this owner accepted, 0 if none. It stays when an unconditional
  *     write, which does not look at the value it replaces, comes later. Every majority that prepares learns the token
- *     of every write that a majority accepted. The token may belong to a write that failed
+ *     of every write that a majority accepted. The token may belong to a write that failed. A value with a ledger has its own token
+ * @param hiddenUpToMillis the latest time in the ledgers that this row has given up for a value which has not seen them, or else 0
  */
-public record WriteHistory(List<PastWrite> writes, long forgottenUpTo, boolean inherited, long fence) {
+public record WriteHistory(
+        List<PastWrite> writes, long forgottenUpTo, boolean inherited, long fence, long hiddenUpToMillis) {
     static final WriteHistory EMPTY = new WriteHistory(List.of(), 0, false, 0);
     /** Takes at most 1.5 KB per register. A retry is in doubt only after this many later writes of the same key. */
     static final int CAPACITY = 64;
@@ -41,12 +44,34 @@ public record WriteHistory(List<PastWrite> writes, long forgottenUpTo, boolean i
     private static final int FORMAT = 1;
     private static final int INHERITED = 1;
     private static final int FENCED = 2;
+    private static final int HIDES = 4;
     private static final byte[] NO_BYTES = new byte[0];
     private static final Comparator<PastWrite> LATEST_FIRST =
             Comparator.comparingLong(PastWrite::time).reversed().thenComparing(PastWrite::id);
 
     public WriteHistory {
         writes = List.copyOf(writes);
+    }
+
+    public WriteHistory(List<PastWrite> writes, long forgottenUpTo, boolean inherited, long fence) {
+        this(writes, forgottenUpTo, inherited, fence, 0);
+    }
+
+    /** The history of a row whose value has a ledger, and has seen all earlier values. */
+    public static WriteHistory of(RegisterValue value, boolean inherited) {
+        return new WriteHistory(List.of(), 0, inherited, value.fence());
+    }
+
+    /** Returns this history after the row has given up a ledger with times up to this one. */
+    public WriteHistory hiding(long upToMillis) {
+        return new WriteHistory(writes, forgottenUpTo, inherited, fence, Math.max(hiddenUpToMillis, upToMillis));
+    }
+
+    /** The latest time of all requests that this owner knows of beside its value, in milliseconds since 1970. */
+    public long latestMillis() {
+        return writes.stream()
+                .mapToLong(write -> HybridClock.millis(write.latestTime()))
+                .reduce(hiddenUpToMillis, Math::max);
     }
 
     /** The history of an owner that has lost it. Any write with a ballot up to this time may have been accepted. */
@@ -80,7 +105,8 @@ public record WriteHistory(List<PastWrite> writes, long forgottenUpTo, boolean i
      */
     public WriteHistory merged(WriteHistory other, boolean nowInherited) {
         long forgotten = Math.max(forgottenUpTo, other.forgottenUpTo);
-        return with(other.writes, forgotten, nowInherited, Math.max(fence, other.fence));
+        return with(other.writes, forgotten, nowInherited, Math.max(fence, other.fence))
+                .hiding(other.hiddenUpToMillis);
     }
 
     /** Adds these writes, and forgets the oldest ones that do not fit. */
@@ -91,7 +117,7 @@ public record WriteHistory(List<PastWrite> writes, long forgottenUpTo, boolean i
         while (all.size() > CAPACITY) {
             forgotten = Math.max(forgotten, all.remove(all.size() - 1).latestTime());
         }
-        return new WriteHistory(all, forgotten, inherited, fence);
+        return new WriteHistory(all, forgotten, inherited, fence, hiddenUpToMillis);
     }
 
     /** Keeps the list in order, with the latest time of each id. Most ancestors of a value are known already. */
@@ -119,10 +145,13 @@ public record WriteHistory(List<PastWrite> writes, long forgottenUpTo, boolean i
         }
         WireWriter out = new WireWriter()
                 .u8(FORMAT)
-                .u8((inherited ? INHERITED : 0) | (fence > 0 ? FENCED : 0))
+                .u8((inherited ? INHERITED : 0) | (fence > 0 ? FENCED : 0) | (hiddenUpToMillis > 0 ? HIDES : 0))
                 .int64(forgottenUpTo);
         if (fence > 0) {
             out.int64(fence);
+        }
+        if (hiddenUpToMillis > 0) {
+            out.int64(hiddenUpToMillis);
         }
         return out.list(writes, (rest, write) -> write.write(rest)).toBytes();
     }
@@ -134,7 +163,7 @@ public record WriteHistory(List<PastWrite> writes, long forgottenUpTo, boolean i
         WireReader in = new WireReader(bytes);
         int format = in.u8();
         int flags = in.u8();
-        if (format != FORMAT || flags > (INHERITED | FENCED)) {
+        if (format != FORMAT || flags > (INHERITED | FENCED | HIDES)) {
             throw new MalformedMessageException("register memory of format " + format + ", flags " + flags
                     + ". This version reads only format " + FORMAT);
         }
@@ -143,8 +172,9 @@ public record WriteHistory(List<PastWrite> writes, long forgottenUpTo, boolean i
         if (fence < 0) {
             throw new MalformedMessageException("register memory with the fence " + fence);
         }
+        long hidden = (flags & HIDES) != 0 ? in.int64() : 0;
         List<PastWrite> writes = in.list(PastWrite::read);
         in.end();
-        return new WriteHistory(writes, forgotten, (flags & INHERITED) != 0, fence);
+        return new WriteHistory(writes, forgotten, (flags & INHERITED) != 0, fence, hidden);
     }
 }

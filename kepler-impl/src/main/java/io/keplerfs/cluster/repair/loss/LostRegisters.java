@@ -157,6 +157,10 @@ public final class LostRegisters implements DamagedRegisters.LastResort {
         VersionId id = VersionId.notBefore(ballot.millis(), loop.random().nextLong());
         return standIns.get()
                 .make(key, census.newestValue(replacement), new RegisterValue.PastWrite(id, ballot.time()))
+                .thenApply(standIn -> registers.hasLedgers()
+                        ? standIn.withLedger(
+                                standIn.ledger().forgetting(loop.time().millis()))
+                        : standIn)
                 .thenCompose(standIn -> index.add(
                         key, standIn, () -> store.replaceDamaged(census.withStandIn(replacement, standIn, unique))))
                 .thenApply(replaced -> {

@@ -1,4 +1,4 @@
-package io.keplerfs.files.write;
+package io.keplerfs.cluster.register.level6;
 
 import static java.util.concurrent.CompletableFuture.completedFuture;
 import static java.util.concurrent.CompletableFuture.failedFuture;
@@ -6,11 +6,12 @@ import static java.util.concurrent.CompletableFuture.failedFuture;
 import io.keplerfs.IndeterminateException;
 import io.keplerfs.UnavailableException;
 import io.keplerfs.base.async.CompletionFailures;
+import io.keplerfs.base.async.Loop;
 import io.keplerfs.base.wire.WireWriter;
-import io.keplerfs.cluster.register.Registers;
 import io.keplerfs.cluster.register.value.RegisterValue;
+import io.keplerfs.cluster.register.value.WriteRequest;
 import io.keplerfs.cluster.rpc.MessageKind;
-import io.keplerfs.files.context.NodeContext;
+import io.keplerfs.cluster.rpc.Rpc;
 import io.keplerfs.values.NodeId;
 import io.keplerfs.values.VersionId;
 import java.time.Duration;
@@ -34,7 +35,8 @@ public final class SpentIds {
     /** More than a cluster declines while an id is new. They take about a megabyte. */
     private static final int MOST_IDS = 8_192;
 
-    private final NodeContext node;
+    private final Loop loop;
+    private final Rpc rpc;
     private final Supplier<Set<NodeId>> otherNodes;
     private final long startedNanos;
 
@@ -44,22 +46,23 @@ public final class SpentIds {
     /** The changes that this node has made, with the hash of what each has asked for. Guarded by this. */
     private final Map<VersionId, Integer> done = new LinkedHashMap<>();
 
-    public SpentIds(NodeContext node, Supplier<Set<NodeId>> otherNodes) {
-        this.node = node;
+    public SpentIds(Loop loop, Rpc rpc, Supplier<Set<NodeId>> otherNodes) {
+        this.loop = loop;
+        this.rpc = rpc;
         this.otherNodes = otherNodes;
-        this.startedNanos = node.loop().nanoTime();
+        this.startedNanos = loop.nanoTime();
     }
 
     /** Starts to answer other nodes. Called once. */
     public void serve() {
-        node.rpc().serve(MessageKind.ID_SPENT, (from, head, body, responder) -> {
+        rpc.serve(MessageKind.ID_SPENT, (from, head, body, responder) -> {
             remember(head.version());
             responder.respond(new WireWriter().toMessage());
         });
     }
 
     /** Runs a change unless this node has made it already. If the change fails for good, its id is spent before the caller learns that. */
-    CompletableFuture<?> once(VersionId id, int requestHash, Supplier<CompletableFuture<?>> change) {
+    public CompletableFuture<?> once(VersionId id, int requestHash, Supplier<CompletableFuture<?>> change) {
         if (isDone(id, requestHash)) {
             return completedFuture(id);
         }
@@ -77,28 +80,29 @@ public final class SpentIds {
     }
 
     /** Never fails. It waits for a silent node until the id is no longer new. */
-    CompletableFuture<?> spend(VersionId id) {
+    public CompletableFuture<?> spend(VersionId id) {
         remember(id);
         WireWriter message = MessageKind.ID_SPENT.request().version(id);
-        return node.loop()
-                .awaitAtMost(
-                        Registers.NEW,
-                        CompletableFuture.allOf(otherNodes.get().stream()
-                                .filter(node.rpc()::reachable)
-                                .map(other -> node.rpc().ask(other, message, Registers.NEW, answer -> true))
-                                .toArray(CompletableFuture<?>[]::new)));
+        return loop.awaitAtMost(
+                WriteRequest.NEW,
+                CompletableFuture.allOf(otherNodes.get().stream()
+                        .filter(rpc::reachable)
+                        .map(other -> rpc.ask(other, message, WriteRequest.NEW, answer -> true))
+                        .toArray(CompletableFuture<?>[]::new)));
     }
 
     /**
      * Whether a request must leave alone the value that it has read. This node may have missed the message about an id that is no longer
-     * new, or is older than the node. Such a request changes only a value that is older than itself.
+     * new, or is older than the node. Such a request changes only a value that is older than itself. A late
+     * first attempt changes none, because its caller may have taken the single steps since.
      */
-    synchronized boolean forbids(VersionId id, RegisterValue current) {
+    public synchronized boolean forbids(VersionId id, RegisterValue current, boolean isRetry) {
         long madeMillis = id.notBeforeMillis().orElse(0);
-        long ageMillis = node.loop().time().millis() - madeMillis;
-        long upMillis = Duration.ofNanos(node.loop().nanoTime() - startedNanos).toMillis();
-        boolean mayBeMissed = ageMillis > Math.min(Registers.NEW.toMillis(), upMillis);
-        return ids.contains(id) || (mayBeMissed && current.millis() > madeMillis);
+        long ageMillis = loop.time().millis() - madeMillis;
+        long upMillis = Duration.ofNanos(loop.nanoTime() - startedNanos).toMillis();
+        boolean mayBeMissed = ageMillis > Math.min(WriteRequest.NEW.toMillis(), upMillis);
+        boolean isLate = !isRetry && ageMillis > WriteRequest.NEW.toMillis();
+        return ids.contains(id) || isLate || (mayBeMissed && current.millis() > madeMillis);
     }
 
     private synchronized void remember(VersionId id) {

@@ -1,10 +1,10 @@
-package io.keplerfs.cluster.register;
+package io.keplerfs.cluster.register.level6;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.common.collect.Lists;
-import io.keplerfs.cluster.register.AtMostOnce.Verdict;
-import io.keplerfs.cluster.register.RegisterAnswer.Promised;
+import io.keplerfs.cluster.register.level6.AtMostOnce.Verdict;
+import io.keplerfs.cluster.register.level6.Memories.Memory;
 import io.keplerfs.cluster.register.value.ChangeFunction;
 import io.keplerfs.cluster.register.value.RegisterValue;
 import io.keplerfs.cluster.register.value.WriteFateResult.Fate;
@@ -33,7 +33,7 @@ class AtMostOnceTest {
     private static final List<NodeId> NODES = IntStream.range(0, 3)
             .mapToObj(number -> new NodeId(new UUID(0, number)))
             .toList();
-    private static final OwnerSets OWNERS = new OwnerSets(new UUID(0, 1), 2, List.of(NODES));
+    private static final long STAGE = 2;
     private static final int WRITE = 50;
 
     @ParameterizedTest
@@ -126,33 +126,32 @@ class AtMostOnceTest {
     private static AtMostOnce.Step judge(String write, String line, String owners) {
         List<String> is = List.of(write.split(" "));
         RegisterValue value = valueOf(line);
-        Map<NodeId, Promised> answers = new HashMap<>();
+        Map<NodeId, Memory> answers = new HashMap<>();
         for (int i = 0; i < owners.length(); i++) {
             char owner = owners.charAt(i);
             RegisterValue held = owner == 'o' ? valueOf("10") : value;
             if (owner != '-') {
                 answers.put(
                         NODES.get(i),
-                        new Promised(
-                                ballot(held.time()),
-                                true,
-                                held.encode(),
-                                owner == 'r',
-                                owner == 'f' ? WRITE : owner == 'e' ? 40 : 0,
-                                0));
+                        new Memory(ballot(held.time()), owner == 'r', owner == 'f' ? WRITE : owner == 'e' ? 40 : 0));
             }
         }
-        Promises promises = new Promises(OWNERS, answers);
+
         AtMostOnce rules = new AtMostOnce(
                 new AtMostOnce.Write(
                         id(WRITE), WRITE, is.contains("unconditional"), is.contains("retry"), is.contains("withdrawn")),
                 is.contains("sent")
                         ? List.of(new AtMostOnce.Attempt(
-                                ballot(is.contains("cached") ? 20 : WRITE), OWNERS, is.contains("chosen"), 65))
+                                ballot(is.contains("cached") ? 20 : WRITE), STAGE, is.contains("chosen"), 65))
                         : List.of(),
                 is.contains("twice") ? 2 : 1,
                 AtMostOnce.Findings.NONE);
-        return rules.judge(promises, promises.current(), ballot(99), !is.contains("late"));
+        boolean isSettled = !is.contains("retry")
+                && owners.replaceAll("[o-]", "").length() >= 2
+                && rules.attempts().stream()
+                        .allMatch(attempt -> attempt.ballot().time() <= value.time());
+        return rules.judge(
+                new Memories(STAGE, List.of(NODES), answers), value, ballot(99), !is.contains("late"), isSettled);
     }
 
     private static RegisterValue valueOf(String line) {

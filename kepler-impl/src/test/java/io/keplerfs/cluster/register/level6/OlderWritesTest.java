@@ -1,7 +1,11 @@
-package io.keplerfs.cluster.register.value;
+package io.keplerfs.cluster.register.level6;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.keplerfs.cluster.register.value.ChangeFunction;
+import io.keplerfs.cluster.register.value.HybridClock;
+import io.keplerfs.cluster.register.value.RegisterValue;
+import io.keplerfs.cluster.register.value.WriteHistory;
 import io.keplerfs.spi.Ballot;
 import io.keplerfs.spi.RegisterKey;
 import io.keplerfs.spi.RegisterRow;
@@ -14,7 +18,7 @@ class OlderWritesTest {
 
     private final OlderWrites memory = new OlderWrites();
     private RegisterValue value = RegisterValue.NONE;
-    private RegisterRow row = rowWith(WriteHistory.EMPTY);
+    private RegisterRow row = rowWith(WriteHistory.decode(new byte[0]));
     private int writes;
 
     private static RegisterRow rowWith(WriteHistory history) {

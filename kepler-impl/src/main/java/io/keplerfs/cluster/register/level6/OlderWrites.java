@@ -1,8 +1,13 @@
-package io.keplerfs.cluster.register.value;
+package io.keplerfs.cluster.register.level6;
 
 import com.google.common.collect.Lists;
 import com.google.common.hash.Hashing;
+import io.keplerfs.cluster.register.value.HybridClock;
+import io.keplerfs.cluster.register.value.RegisterValue;
 import io.keplerfs.cluster.register.value.RegisterValue.PastWrite;
+import io.keplerfs.cluster.register.value.WriteHistory;
+import io.keplerfs.cluster.register.value.WriteRequest;
+import io.keplerfs.spi.Ballot;
 import io.keplerfs.spi.RegisterKey;
 import io.keplerfs.spi.RegisterRow;
 import io.keplerfs.values.VersionId;
@@ -93,6 +98,22 @@ public final class OlderWrites {
     /** Whether this owner has accepted the write, itself or as an ancestor, as far as its row and its memory tell. */
     public boolean remembers(RegisterRow row, VersionId write) {
         return WriteHistory.decode(row.memory()).remembers(write) || hasDropped(row.key(), write);
+    }
+
+    /**
+     * Whether an accept repeats a write that this owner remembers, and may have skipped the prepare round, as a young unconditional write
+     * does. Its proposer has then not asked this owner about earlier attempts.
+     *
+     * @param onOwnPromise whether only the proposer's own node has promised the ballot
+     */
+    public boolean isUnaskedRepetition(RegisterRow row, Ballot ballot, boolean onOwnPromise, RegisterValue value) {
+        long age =
+                ballot.time() - HybridClock.stamp(value.id().notBeforeMillis().orElse(0));
+        return (onOwnPromise || value.overwrittenAt() == ballot.time())
+                && Math.abs(age) <= HybridClock.stamp(WriteRequest.NEW.toMillis())
+                && ballot.compareTo(row.promised()) > 0
+                && ballot.compareTo(row.accepted()) > 0
+                && remembers(row, value.id());
     }
 
     /** Whether the write is in the memory. */

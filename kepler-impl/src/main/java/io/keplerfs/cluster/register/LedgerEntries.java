@@ -1,0 +1,138 @@
+package io.keplerfs.cluster.register;
+
+import io.keplerfs.cluster.register.value.ChangeFunction;
+import io.keplerfs.cluster.register.value.Ledger;
+import io.keplerfs.cluster.register.value.Ledger.Verdict;
+import io.keplerfs.cluster.register.value.RegisterValue;
+import io.keplerfs.cluster.register.value.WriteRequest;
+import io.keplerfs.values.VersionId;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Optional;
+import java.util.OptionalLong;
+
+/** Looks the writes of one {@link WriteTask} up in ledgers, and adds their entries. It has no network or thread. */
+final class LedgerEntries {
+    private final WriteTask task;
+    private final long beganMillis;
+    private final int mostEntries;
+    private final long historyBeganMillis;
+    private final Map<VersionId, WriteRequest> requests = new HashMap<>(2);
+
+    /**
+     * What the proposer knows beside the value.
+     *
+     * @param isSent whether an owner may have accepted one of its attempts
+     * @param isNeverChosen whether it has sent a first value that no majority can accept
+     */
+    record Attempts(boolean isSent, boolean isNeverChosen) {}
+
+    /**
+     * @param historyBeganMillis see {@link OwnerLookup#historyBeganMillis}
+     * @param triedAtMillis the lowest ballot of the attempts that were sent before the cluster had ledgers
+     */
+    LedgerEntries(
+            WriteTask task, int mostEntries, long historyBeganMillis, long nowMillis, OptionalLong triedAtMillis) {
+        this.historyBeganMillis = historyBeganMillis;
+        this.mostEntries = mostEntries;
+        this.task = task;
+        this.beganMillis = nowMillis;
+        for (WriteTask one : task.all()) {
+            requests.put(one.write(), one.request(nowMillis).triedAt(triedAtMillis.orElse(Long.MAX_VALUE)));
+        }
+    }
+
+    private WriteRequest requestOf(WriteTask one) {
+        return requests.computeIfAbsent(one.write(), id -> one.request(beganMillis));
+    }
+
+    /** Whether only this proposer can have sent the writes. */
+    boolean areOnlyCopies() {
+        return !task.any(one -> requestOf(one).isRepeatable());
+    }
+
+    /** The verdict about all writes of the task, which is never {@code HIDDEN}. Empty if they have different ones. */
+    Optional<Verdict> judge(RegisterValue current, Attempts attempts) {
+        Verdict last = judge(task, current, attempts);
+        return task.earlier().stream().allMatch(one -> judge(one, current, attempts) == last)
+                ? Optional.of(last)
+                : Optional.empty();
+    }
+
+    private Verdict judge(WriteTask one, RegisterValue current, Attempts attempts) {
+        if (one.write().equals(VersionId.NONE)) {
+            return Verdict.NEW;
+        }
+        if (!requestOf(one).isRepeatable() && !attempts.isSent) {
+            // Nothing that the ledger has dropped can be this write, however long ago its id was made.
+            requests.put(one.write(), requestOf(one).after(current.ledger().horizonFor(one.write())));
+        }
+        WriteRequest request = requestOf(one);
+        Verdict verdict = current.ledger().judge(request);
+        if (verdict == Verdict.DONE || verdict == Verdict.REFUSED) {
+            return verdict;
+        } else if (current.names(one.write())) {
+            return Verdict.DONE;
+        } else if (verdict == Verdict.HIDDEN) {
+            return attempts.isNeverChosen ? Verdict.NEW : Verdict.UNKNOWN;
+        }
+        // An id without a time would be unknown for a day on every node that joins.
+        boolean isFromBefore = request.isRepeatable()
+                && one.write().notBeforeMillis().isPresent()
+                && request.notBeforeMillis() < historyBeganMillis;
+        return isFromBefore ? Verdict.UNKNOWN : verdict;
+    }
+
+    /** The ledger of the value that this write makes of the base. */
+    Ledger afterWrite(WriteTask one, RegisterValue base, ChangeFunction.Write write) {
+        byte[] outcome = one.change().outcomeOf(write).orElseThrow();
+        return with(one, missed(base.ledger()), Verdict.DONE, outcome);
+    }
+
+    /**
+     * The ledger after a decision that leaves the version as it is. Empty if the ledger stays too.
+     *
+     * @param isNew false if the write may have happened before, so that this decision is not its outcome
+     */
+    Optional<Ledger> afterNoWrite(RegisterValue current, ChangeFunction.Decision decision, boolean isNew) {
+        Ledger ledger = missed(current.ledger());
+        Verdict kind = decision instanceof ChangeFunction.Keep ? Verdict.DONE : Verdict.REFUSED;
+        // Writes that cannot share an accept go again one by one.
+        boolean isAnswer = isNew
+                && task.earlier().isEmpty()
+                && requestOf(task).isRepeatable()
+                && !(kind == Verdict.REFUSED && requestOf(task).isStep());
+        return task.change()
+                .outcomeOf(decision)
+                .filter(outcome -> isAnswer)
+                .map(outcome -> with(task, ledger, kind, outcome))
+                .or(() -> Optional.of(ledger)
+                        .filter(raised -> !current.ledger().covers(task.change().missesRequestsUpToMillis())));
+    }
+
+    private Ledger missed(Ledger ledger) {
+        return ledger.forgetting(task.change().missesRequestsUpToMillis());
+    }
+
+    private Ledger with(WriteTask one, Ledger before, Verdict kind, byte[] outcome) {
+        Ledger ledger = before;
+        for (VersionId replaced : one.change().replacedWrites()) {
+            WriteRequest request = WriteRequest.retry(replaced, beganMillis);
+            if (ledger.judge(request) == Verdict.NEW) {
+                ledger = ledger.with(new Ledger.Entry(replaced, request.timeMillis(), Verdict.DONE));
+            }
+        }
+        return ledger.with(new Ledger.Entry(one.write(), requestOf(one).timeMillis(), kind, outcome));
+    }
+
+    /**
+     * Trims the ledger of this value. The writes that the value names keep their outcomes, even if their slots have moved on. So do those
+     * from before a forced view, by which a node that returns finds out that the cluster has had its values.
+     */
+    Ledger trimmed(Ledger ledger, RegisterValue of) {
+        return ledger.oneForEachSlot(entry -> requests.containsKey(entry.id())
+                        || of.names(entry.id())
+                        || entry.timeMillis() < historyBeganMillis)
+                .trimmed(mostEntries, beganMillis, requests::containsKey);
+    }
+}

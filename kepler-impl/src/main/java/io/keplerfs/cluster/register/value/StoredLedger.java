@@ -1,0 +1,31 @@
+package io.keplerfs.cluster.register.value;
+
+import com.google.common.base.Suppliers;
+import io.keplerfs.values.VersionId;
+import java.util.function.Supplier;
+
+/**
+ * The ledger in a {@link RegisterValue}. It is decoded only on demand, because reads, listings and owners do not need it. Thread-safe.
+ */
+public final class StoredLedger {
+    private final Supplier<Ledger> ledger;
+    private final boolean isOfFirstValue;
+
+    StoredLedger(Ledger ledger, boolean isOfFirstValue) {
+        this.ledger = () -> ledger;
+        this.isOfFirstValue = isOfFirstValue;
+    }
+
+    StoredLedger(byte[] bytes, VersionId ofValue, boolean isOfFirstValue) {
+        this.ledger = Suppliers.memoize(() -> Ledger.decode(bytes, ofValue));
+        this.isOfFirstValue = isOfFirstValue;
+    }
+
+    Ledger ledger() {
+        return ledger.get();
+    }
+
+    boolean isOfFirstValue() {
+        return isOfFirstValue;
+    }
+}
