@@ -21,8 +21,8 @@ import io.keplerfs.cluster.monitor.TrafficMeter;
 import io.keplerfs.cluster.repair.redundancy.RedundancyCheck;
 import io.keplerfs.cluster.view.Ownership;
 import io.keplerfs.cluster.view.View;
+import io.keplerfs.cluster.view.ViewAdmin;
 import io.keplerfs.cluster.view.ViewMember;
-import io.keplerfs.cluster.view.ViewProposer;
 import io.keplerfs.cluster.view.Views;
 import io.keplerfs.files.EmbeddedCluster;
 import io.keplerfs.files.content.EmbeddedFileSnapshot;
@@ -42,7 +42,7 @@ final class NodeMonitor implements ClusterMonitor {
     private final NodeParts.Environment environment;
     private final Loop loop;
     private final Views views;
-    private final ViewProposer proposer;
+    private final ViewAdmin viewAdmin;
     private final EmbeddedCluster cluster;
     private final TrafficMeter traffic;
     private final NodeReportRpc reports;
@@ -62,14 +62,14 @@ final class NodeMonitor implements ClusterMonitor {
             NodeParts.Environment environment,
             NodeRpc rpc,
             Views views,
-            ViewProposer proposer,
+            ViewAdmin viewAdmin,
             NodeReportRpc reports,
             RedundancyCheck redundancy,
             EmbeddedCluster cluster) {
         this.environment = environment;
         this.loop = environment.loop();
         this.views = views;
-        this.proposer = proposer;
+        this.viewAdmin = viewAdmin;
         this.cluster = cluster;
         this.traffic = rpc.traffic();
         this.reports = reports;
@@ -136,7 +136,11 @@ final class NodeMonitor implements ClusterMonitor {
                 status,
                 status.members().stream().collect(Collectors.toMap(Member::id, this::role)),
                 answers,
-                proposer.evictions(),
+                viewAdmin.proposer().evictions(),
+                views.ownership()
+                        .map(Ownership::newest)
+                        .map(viewAdmin::removable)
+                        .orElse(Set.of()),
                 environment.membership().longestSuspicion(),
                 summary(Maps.transformValues(answers, NodeReport::copies), missing, outsidersOweNothing),
                 upgrade);

@@ -67,7 +67,7 @@ final class NodeReportRpc {
                 disk.isFull(),
                 copies,
                 rpc.traffic().samples(withHistory),
-                Optional.of(compression).filter(CompressionStatus::isInUse));
+                Optional.of(compression));
     }
 
     /** Never fails. Members that are silent, or too old to know the request, are left out. */

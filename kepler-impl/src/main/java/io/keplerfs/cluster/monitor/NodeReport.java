@@ -17,7 +17,7 @@ import java.util.Optional;
  *
  * <pre>
  * report  text version | long started, ms since 1970 | long disk | long free | bool full | copies | list of sample
- *         | [ compression, see {@link JobMessages} ]
+ *         | [ compression, see {@link JobMessages} | [ long surplus | bool hints are own ] ]
  * copies  long checked epoch | long damaged | bool rebalancing | queued moves | queued hints | long cap | bool paused
  *         | rates to | rates from
  * rates   list of (node | long bytes per second)
@@ -32,7 +32,7 @@ import java.util.Optional;
  * @param diskFull whether the node refuses new files
  * @param copies copies that the node lacks or owes
  * @param traffic oldest first
- * @param compression empty if the node does not use it
+ * @param compression empty if a node of an older release does not use it
  */
 public record NodeReport(
         String version,
@@ -56,6 +56,8 @@ public record NodeReport(
      * @param paused whether an operator has paused its copies
      * @param bytesPerSecondTo measured rate of copies for each receiver
      * @param bytesPerSecondFrom measured rate of the copies that it fetches for itself, for each sender
+     * @param surplusBytes size of the chunks that it still holds, but no longer owns
+     * @param hintsAreOwn whether most of its queued copies are for itself
      */
     public record Copies(
             long checkedEpoch,
@@ -66,7 +68,9 @@ public record NodeReport(
             long capBytesPerSecond,
             boolean paused,
             Map<NodeId, Long> bytesPerSecondTo,
-            Map<NodeId, Long> bytesPerSecondFrom) {
+            Map<NodeId, Long> bytesPerSecondFrom,
+            long surplusBytes,
+            boolean hintsAreOwn) {
 
         private void write(WireWriter out) {
             out.int64(checkedEpoch).int64(damagedChunks).bool(rebalancing);
@@ -90,7 +94,27 @@ public record NodeReport(
                     in.int64(),
                     in.bool(),
                     in.map(WireReader::node, WireReader::int64),
-                    in.map(WireReader::node, WireReader::int64));
+                    in.map(WireReader::node, WireReader::int64),
+                    0,
+                    false);
+        }
+
+        /** Reads the fields that stand at the end of the report, if they are there. */
+        private Copies withRest(WireReader in) {
+            return in.remaining() == 0
+                    ? this
+                    : new Copies(
+                            checkedEpoch,
+                            damagedChunks,
+                            rebalancing,
+                            moves,
+                            hints,
+                            capBytesPerSecond,
+                            paused,
+                            bytesPerSecondTo,
+                            bytesPerSecondFrom,
+                            in.int64(),
+                            in.bool());
         }
     }
 
@@ -134,20 +158,24 @@ public record NodeReport(
         WireWriter out = new WireWriter().text(version).int64(startedAt.toEpochMilli());
         copies.write(out.int64(diskBytes).int64(freeBytes).bool(diskFull));
         out.list(traffic, NodeReport::writeSample);
-        compression.ifPresent(status -> JobMessages.writeCompression(out, status));
+        compression.ifPresent(status -> {
+            JobMessages.writeCompression(out, status);
+            out.int64(copies.surplusBytes()).bool(copies.hintsAreOwn());
+        });
         return out.toBuffer();
     }
 
     public static NodeReport read(WireReader in) {
+        String version = in.text();
+        Instant startedAt = Instant.ofEpochMilli(in.int64());
+        long diskBytes = in.int64();
+        long freeBytes = in.int64();
+        boolean diskFull = in.bool();
+        Copies copies = Copies.read(in);
+        List<TrafficMeter.Sample> traffic = in.list(NodeReport::readSample);
+        Optional<CompressionStatus> compression = JobMessages.readCompression(in);
         return new NodeReport(
-                in.text(),
-                Instant.ofEpochMilli(in.int64()),
-                in.int64(),
-                in.int64(),
-                in.bool(),
-                Copies.read(in),
-                in.list(NodeReport::readSample),
-                JobMessages.readCompression(in));
+                version, startedAt, diskBytes, freeBytes, diskFull, copies.withRest(in), traffic, compression);
     }
 
     private static void writeSample(WireWriter out, TrafficMeter.Sample sample) {

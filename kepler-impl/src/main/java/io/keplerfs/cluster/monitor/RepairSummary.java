@@ -72,7 +72,14 @@ public record RepairSummary(
      */
     public NodeReport.Queued work() {
         NodeReport.Queued moves = sum(NodeReport.Copies::moves);
-        return moves.leftBytes() > 0 ? moves : sum(NodeReport.Copies::hints);
+        return moves.leftBytes() > 0 ? moves : hints();
+    }
+
+    /** A node that returns finds out what it lacks, while the others have hints for the same chunks. So only the larger part counts. */
+    private NodeReport.Queued hints() {
+        NodeReport.Queued own = sum(copies -> copies.hintsAreOwn() ? copies.hints() : NodeReport.Queued.NONE);
+        NodeReport.Queued forOthers = sum(copies -> copies.hintsAreOwn() ? NodeReport.Queued.NONE : copies.hints());
+        return own.leftBytes() > forOthers.leftBytes() ? own : forOthers;
     }
 
     /** Chunks that may lack a copy and are not counted in {@link #work}. */

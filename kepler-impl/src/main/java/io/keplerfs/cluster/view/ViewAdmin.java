@@ -126,6 +126,13 @@ public record ViewAdmin(
         });
     }
 
+    /** The members that leave enough owners if they are drained, or evicted in case they are dead. */
+    public Set<NodeId> removable(View view) {
+        return view.ids().stream()
+                .filter(id -> policy.allowsWithout(id, view) || (policy.allowsDrain(id, view) && !isDead(id)))
+                .collect(Collectors.toSet());
+    }
+
     /**
      * Drains this node if the autopilot allows that, and otherwise changes nothing. The owners are counted in the edit, because nodes that
      * stop together would all find enough others before it.

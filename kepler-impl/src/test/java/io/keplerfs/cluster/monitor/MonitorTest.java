@@ -50,11 +50,41 @@ class MonitorTest {
         NodeId sender = new NodeId(new UUID(7, 7));
         NodeReport.Queued moves = new NodeReport.Queued(0, 0, 10, 90);
         NodeReport.Copies answer = new NodeReport.Copies(
-                0, 0, true, moves, new NodeReport.Queued(8, 0, 0, 80), 50, false, Map.of(), Map.of(sender, 7L));
+                0,
+                0,
+                true,
+                moves,
+                new NodeReport.Queued(8, 0, 0, 80),
+                50,
+                false,
+                Map.of(),
+                Map.of(sender, 7L),
+                0,
+                false);
         RepairSummary summary = new RepairSummary(7, Map.of(NODE, answer), List.of(), Optional.empty(), 0, List.of());
         assertThat(summary.work()).isEqualTo(moves);
         assertThat(summary.doubtfulChunks()).isEqualTo(8);
         assertThat(summary.largestFlows()).containsExactly(new RepairSummary.Flow(sender, NODE, 7));
+    }
+
+    @Test
+    void chunksThatANodeFetchesWhileOthersSendThemCountOnce() {
+        Map<NodeId, NodeReport.Copies> answers = Map.of(
+                NODE,
+                hints(98, true),
+                new NodeId(new UUID(0, 2)),
+                hints(60, false),
+                new NodeId(new UUID(0, 3)),
+                hints(40, false));
+
+        assertThat(new RepairSummary(7, answers, List.of(), Optional.empty(), 0, List.of()).leftBytes())
+                .isEqualTo(100);
+    }
+
+    private static NodeReport.Copies hints(long bytes, boolean areOwn) {
+        NodeReport.Queued hints = new NodeReport.Queued(1, 0, 0, bytes);
+        return new NodeReport.Copies(
+                0, 0, false, NodeReport.Queued.NONE, hints, 50, false, Map.of(), Map.of(), 0, areOwn);
     }
 
     private static boolean isComplete(long epoch, NodeReport.Copies answer, List<NodeId> silent) {
@@ -71,6 +101,8 @@ class MonitorTest {
                 50,
                 true,
                 Map.of(NODE, 6L),
-                Map.of(NODE, 2L));
+                Map.of(NODE, 2L),
+                0,
+                false);
     }
 }

@@ -15,6 +15,7 @@ import io.keplerfs.values.NodeId;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -39,6 +40,7 @@ public final class FakeMonitor implements ClusterMonitor {
             Map.of(),
             Map.of(),
             Map.of(),
+            Set.of(),
             Optional.empty(),
             new RepairSummary(1, Map.of(), List.of(), Optional.empty(), 0, List.of()),
             FakeUpgrade.MIXED);

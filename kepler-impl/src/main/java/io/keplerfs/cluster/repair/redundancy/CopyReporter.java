@@ -7,7 +7,9 @@ import io.keplerfs.cluster.repair.context.RepairContext;
 import io.keplerfs.cluster.replication.ChunkHandoff;
 import io.keplerfs.cluster.view.View;
 import io.keplerfs.values.Backlog;
+import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
@@ -19,16 +21,18 @@ public final class CopyReporter {
     private final RepairContext node;
     private final AntiEntropy antiEntropy;
     private final UniqueData unique;
+    private final SurplusMeter surplus;
     private final ComparisonDemands demands;
     private @Nullable CompletableFuture<Sums> sums;
     private long nextReadNanos;
 
-    private record Sums(NodeReport.Queued moves, NodeReport.Queued hints) {}
+    private record Sums(NodeReport.Queued moves, NodeReport.Queued hints, boolean areOwn) {}
 
     public CopyReporter(RepairContext node, AntiEntropy antiEntropy, UniqueData unique, ComparisonDemands demands) {
         this.demands = demands;
         this.unique = unique;
         this.node = node;
+        this.surplus = new SurplusMeter(node);
         this.antiEntropy = antiEntropy;
     }
 
@@ -41,6 +45,7 @@ public final class CopyReporter {
         boolean compared = antiEntropy.comparedEpoch() == epoch
                 && state.doubt().isEmpty()
                 && state.writersOutside().stream().allMatch(node.rpc()::reachable);
+        surplus.countIfDue();
         long cap = node.bandwidth().bytesPerSecond();
         return sums().thenCompose(queued ->
                 unique.held().thenCompose(held -> report(compared && held.isEmpty() ? epoch : 0, queued, cap)));
@@ -57,25 +62,36 @@ public final class CopyReporter {
                         cap,
                         node.queue().copiesPaused(),
                         node.handoff().bytesPerSecondTo(),
-                        node.handoff().bytesPerSecondFrom()));
+                        node.handoff().bytesPerSecondFrom(),
+                        surplus.bytes(),
+                        queued.areOwn()));
     }
 
     private CompletableFuture<Sums> sums() {
         if (Backlog.copies(node.queue().counts().backlog()) == 0) {
-            return CompletableFuture.completedFuture(new Sums(NodeReport.Queued.NONE, NodeReport.Queued.NONE));
+            return CompletableFuture.completedFuture(new Sums(NodeReport.Queued.NONE, NodeReport.Queued.NONE, false));
         }
         Loop loop = node.loop();
         long began = loop.nanoTime();
         if (sums == null || (sums.isDone() && began - nextReadNanos >= 0)) {
-            sums = loop.onLoop(queued(ChunkHandoff.MOVE).thenCombine(queued(ChunkHandoff.CHUNK), Sums::new))
+            sums = loop.onLoop(readSums())
                     .whenComplete(
                             (read, failure) -> nextReadNanos = began + PAUSE_PER_READ * (loop.nanoTime() - began));
         }
         return sums;
     }
 
-    private CompletableFuture<NodeReport.Queued> queued(String kind) {
-        long doneBytes = node.queue().counts().bytesDoneInRound(kind);
-        return node.store().read(tables -> NodeReport.Queued.of(tables.backlogOf(kind), doneBytes));
+    private CompletableFuture<Sums> readSums() {
+        long movedBytes = node.queue().counts().bytesDoneInRound(ChunkHandoff.MOVE);
+        long hintedBytes = node.queue().counts().bytesDoneInRound(ChunkHandoff.CHUNK);
+        return node.store().read(tables -> {
+            List<Backlog> moves = tables.backlogOf(ChunkHandoff.MOVE);
+            List<Backlog> hints = tables.backlogOf(ChunkHandoff.CHUNK);
+            long all = Backlog.copies(moves) + Backlog.copies(hints);
+            return new Sums(
+                    NodeReport.Queued.of(moves, movedBytes),
+                    NodeReport.Queued.of(hints, hintedBytes),
+                    2 * tables.copiesQueued(Set.of(node.self()), all) > all);
+        });
     }
 }

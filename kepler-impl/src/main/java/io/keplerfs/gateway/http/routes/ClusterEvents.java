@@ -31,7 +31,8 @@ import java.util.stream.Collectors;
  * a member has a {@code role}: joining, active, draining or gone. While it responds, it has {@code version}, {@code startedAt},
  * {@code diskBytes}, {@code freeBytes}, {@code diskFull} and possibly {@code compression}. A suspect has {@code
  * verdictWithinSeconds}. One that is dead or has left has {@code evictedInSeconds}, counted from the event, or else {@code
- * waitsBecause}: too-few-nodes, too-many-dead, whole-zone, only-replicas or no-room.
+ * waitsBecause}: too-few-nodes, too-many-dead, whole-zone, only-replicas or no-room. {@code removable} says whether enough owners
+ * would remain after its drain or eviction. {@code surplusBytes} are the chunks that it still holds, but no longer owns.
  *
  * <p>{@code log} is {@code {"at","tone","node","label","code","text"}}, without a node if it is about the whole cluster. The tone is
  * plain, good, warn or bad. The code is node-started, member-met, member-alive, member-suspect, member-dead, member-left,
@@ -50,15 +51,22 @@ import java.util.stream.Collectors;
  *
  * <p>{@code traffic} comes every 5 s, and leaves out gossip. Its {@code members} map each id to {@code
  * [receivedPerSecond,sentPerSecond,slowest1PercentMillis,bytesUsed,chunks]}, and {@code latest} maps it to {@code
- * {"diskBytes","freeBytes","compression","contact"}}. Latency runs from the end of a request to the start of its response. The first
+ * {"diskBytes","freeBytes","surplusBytes","compression","contact"}}. Latency runs from the end of a request to the start of its response. The first
  * event has {@code "history":true}, and up to 120 points for each member that answers, oldest first.
  */
 final class ClusterEvents {
     private static final Duration HEARTBEAT = Duration.ofSeconds(10);
 
     /** These fields of a member change all the time, which is no event. */
-    private static final List<String> RESTLESS_FIELDS =
-            List.of("chunks", "bytesUsed", "diskBytes", "freeBytes", "compression", "contact", "evictedInSeconds");
+    private static final List<String> RESTLESS_FIELDS = List.of(
+            "chunks",
+            "bytesUsed",
+            "diskBytes",
+            "freeBytes",
+            "surplusBytes",
+            "compression",
+            "contact",
+            "evictedInSeconds");
 
     private final EventLog log;
     private ClusterSnapshot cluster;

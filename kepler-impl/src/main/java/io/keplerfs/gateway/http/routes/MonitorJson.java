@@ -6,6 +6,7 @@ import com.google.gson.JsonObject;
 import com.google.gson.JsonPrimitive;
 import io.keplerfs.ClusterStatus;
 import io.keplerfs.Member;
+import io.keplerfs.admin.CompressionStatus;
 import io.keplerfs.admin.UpgradeStatus;
 import io.keplerfs.base.wire.JsonTime;
 import io.keplerfs.cluster.monitor.ClusterSnapshot;
@@ -47,6 +48,7 @@ final class MonitorJson {
     static JsonObject member(ClusterSnapshot cluster, Member member) {
         JsonObject json = ClusterJson.MEMBER.tree(member);
         json.addProperty("role", word(Objects.requireNonNull(cluster.roles().get(member.id()))));
+        json.addProperty("removable", cluster.removable().contains(member.id()));
         Optional.ofNullable(cluster.reports().get(member.id())).ifPresent(report -> {
             json.addProperty("version", report.version());
             json.addProperty("startedAt", JsonTime.format(report.startedAt()));
@@ -69,7 +71,10 @@ final class MonitorJson {
             json.addProperty("diskBytes", report.diskBytes());
             json.addProperty("freeBytes", report.freeBytes());
         }
-        report.compression().ifPresent(status -> json.add("compression", ClusterJson.COMPRESSION.tree(status)));
+        json.addProperty("surplusBytes", report.copies().surplusBytes());
+        report.compression()
+                .filter(CompressionStatus::isInUse)
+                .ifPresent(status -> json.add("compression", ClusterJson.COMPRESSION.tree(status)));
     }
 
     static JsonObject repair(RepairSummary repair, long totalBytes) {
