@@ -30,6 +30,19 @@ window.probe = {
     return Boolean(isMissed || element?.disabled);
   },
 
+  /** Focuses a field to paste into. While a dialog is open, nothing outside of it takes the focus. */
+  offerField() {
+    probe.field = document.createElement('textarea');
+    (document.querySelector('dialog') ?? document.body).append(probe.field);
+    probe.field.focus();
+  },
+
+  async takeField() {
+    await probe.drawn();
+    probe.field.remove();
+    return probe.field.value;
+  },
+
   async drawn() {
     await new Promise(requestAnimationFrame);
     await document.fonts.ready;

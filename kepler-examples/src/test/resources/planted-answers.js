@@ -3,21 +3,25 @@ window.planted = (() => {
   const PAGED = /^\/v1\/(buckets|usage|access-keys|versions\/.*)$/;
   const answers = new Map();
   const realFetch = fetch;
+  let filesPerPage;
 
   window.fetch = async (address, options) => {
     const url = new URL(address, location.href);
     const answer = answers.get(url.pathname)?.(url);
     if (answer) return answer;
     if (PAGED.test(url.pathname) && url.search) url.searchParams.set('limit', 2);
+    if (filesPerPage && url.searchParams.has('delimiter')) url.searchParams.set('limit', filesPerPage);
     return realFetch(url, options);
   };
 
-  const problem = (status, kind) => Response.json(
-    { type: `urn:keplerfs:problem:${kind}`, detail: 'planted' },
+  const problem = (status, kind, detail = 'planted') => Response.json(
+    { type: `urn:keplerfs:problem:${kind}`, detail },
     { status, headers: { 'Content-Type': 'application/problem+json' } });
 
   return {
     noRoute: path => answers.set(path, () => problem(404, 'no-such-route')),
+    refuse: (path, status, kind, detail) => answers.set(path, () => problem(status, kind, detail)),
+    listFilesBy: count => (filesPerPage = count),
     forget: path => answers.delete(path),
   };
 })();

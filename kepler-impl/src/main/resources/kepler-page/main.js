@@ -1,9 +1,9 @@
 // Starts the page, and chooses the view. The console consists of plain ES modules with Preact and htm:
-// ui/        colours and shared styles, Store (state outside components), formats, icons, dialog, long tables
-// net/       api (one request, retries) → connection (which node), session (which key), rights, problem (error → sentence); events (the stream)
+// ui/        colours and shared styles, Store (state outside components), formats, icons, dialog, long tables, unfinished work
+// net/       api (one request, retries) → connection (which node), session (which user), rights, problem (error → sentence); events (the stream)
 // shell/     route (the address), header, banners, sign-in
 // files/     view → buckets, folder → table, details → preview, versions, copies; bucket-dialog → settings, usage
-//            actions, restore → same-name, deletions → calls and history (HTTP), listing (the loaded entries)
+//            actions, restore → same-name, deletions → calls and history (HTTP), listing (the loaded entries), zip
 // uploads/   picking → queue → upload (its states) → transfer (its bytes); tray and receipt draw them
 // cluster/   state (built from the events) → view → headline, work, followers, nodes, ring, charts
 // keys/      view → actions → form, calls
@@ -13,7 +13,7 @@ import { applyEvent } from './cluster/state.js';
 import { ClusterView } from './cluster/view.js';
 import { FilesView } from './files/view.js';
 import { KeysView } from './keys/view.js';
-import { loadSession, reloadRights } from './net/api.js';
+import { loadSession, reloadSession } from './net/api.js';
 import { followEvents } from './net/events.js';
 import { session } from './net/session.js';
 import { Banners } from './shell/banners.js';
@@ -41,7 +41,7 @@ function Page() {
 render(html`<${Page}/>`, document.getElementById('page'));
 followEvents(applyEvent);
 loadSession().catch(report);
-addEventListener('focus', reloadRights);
+addEventListener('focus', reloadSession);
 
 // A browser loads a font at its first use. By then the node that has served the page may be dead.
 Promise.allSettled([...document.fonts].map(font => font.load()));

@@ -1,38 +1,40 @@
 // The mirrors and webhooks of the cluster, each with its lag and its trouble.
-import { useEffect, useState } from 'preact/hooks';
+import { useState } from 'preact/hooks';
 import { request } from '../net/api.js';
-import { sleep } from '../net/waiting.js';
+import { inPlainWords } from '../net/problem.js';
+import { userStore } from '../net/session.js';
 import { duration, plural } from '../ui/format.js';
+import { useRepeated } from '../ui/hooks.js';
 import { html } from '../ui/html.js';
+import { useStore } from '../ui/store.js';
 import { MoreButton } from '../ui/widgets.js';
 
 const ASK_MILLIS = 5000;
+const SLOW_ASK_MILLIS = 30_000;
+const MAX_NAMES = 20;
 const FIRST_ROWS = 8;
 
 /** Without an answer in this time, the figures are too old to stand alone. */
 const TIMEOUT_MILLIS = 15_000;
 
-/** A lag grows while nothing happens, so no event tells of it. Returns the last `followers`, and the last `problem`. */
-export function useFollowers() {
-  const [known, setKnown] = useState({ followers: [] });
-  useEffect(() => {
-    const stop = new AbortController();
-    (async () => {
-      while (!stop.signal.aborted) {
-        const news = document.hidden ? {} : await askForFollowers(stop.signal);
-        setKnown(before => ({ ...before, ...news }));
-        await sleep(ASK_MILLIS, stop.signal);
-      }
-    })();
-    return () => stop.abort();
-  }, []);
-  return known;
+/** The last `followers`, and the last `problem` with asking for them. */
+export const followed = userStore({ followers: [], problem: null, isKnown: false });
+
+/** A lag grows while nothing happens, so no event tells of it. This asks again and again, and returns the followers. */
+export function useFollowers(isWatched) {
+  useRepeated(async signal => {
+    const news = await askForFollowers(signal);
+    if (!signal.aborted) followed.update(news);
+  }, isWatched ? ASK_MILLIS : SLOW_ASK_MILLIS);
+  return useStore(followed).followers;
 }
+
+export const isBackupInTrouble = ({ kind, warning }) => kind === 'mirror' && Boolean(warning);
 
 function askForFollowers(stopped) {
   const signal = AbortSignal.any([stopped, AbortSignal.timeout(TIMEOUT_MILLIS)]);
   return request('GET', '/v1/mirrors', { signal }).then(
-    ({ followers }) => ({ followers: followers.toSorted(worstFirst), problem: null }),
+    ({ followers }) => ({ followers: followers.toSorted(worstFirst), problem: null, isKnown: true }),
     error => ({ problem: error.kind ? error.message : 'The node does not answer.' }));
 }
 
@@ -55,7 +57,7 @@ function Row({ follower }) {
       <span><b>${bucket}</b> to ${target} <span class="faint">${kind}</span></span>
       <span class="state ${toneOf(follower)}">${state}</span>
       <span class="num lag">${lagSeconds >= 0 ? `${duration(lagSeconds)} behind` : 'first pass not done'}</span>
-      ${problem && html`<p>${problem}</p>`}
+      ${problem && html`<p>${inPlainWords(problem)}</p>`}
       ${refused}
     </li>`;
 }
@@ -75,4 +77,14 @@ export function Followers({ followers, problem }) {
         Show all ${followers.length}
       <//>
     </section>`;
+}
+
+/** Names the buckets that the key may read and no mirror copies. */
+export function UnsavedBuckets({ followers }) {
+  const [{ buckets }, setList] = useState({ buckets: [] });
+  useRepeated(signal => request('GET', '/v1/buckets', { signal }).then(setList, () => {}), SLOW_ASK_MILLIS);
+  const saved = new Set(followers.filter(({ kind }) => kind === 'mirror').map(({ bucket }) => bucket));
+  const names = buckets.map(({ name }) => name).filter(name => !saved.has(name));
+  const more = names.length > MAX_NAMES ? ` and ${plural(names.length - MAX_NAMES, 'other bucket')}` : '';
+  return names.length > 0 && html`<p class="upgrade unsaved">No backup: ${names.slice(0, MAX_NAMES).join(', ')}${more}.</p>`;
 }

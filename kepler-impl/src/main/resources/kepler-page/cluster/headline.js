@@ -1,10 +1,11 @@
 // The sentence that says how the cluster is. The first rule that holds wins.
 import { duration, percent, plural, sum } from '../ui/format.js';
+import { isBackupInTrouble } from './followers.js';
 import { copiesOf, holdsData, isAway } from './state.js';
 
 const RULES = [
   noNews, outside, missing, orBackup(oneNode), outOfReach, away, suspect, damaged,
-  healing, orBackup(moving), fullDisk, catchingUp, backupBehind, checking, fewNodes, calm,
+  healing, orBackup(moving), orBackup(draining), fullDisk, catchingUp, backupBehind, checking, fewNodes, calm,
 ];
 const GOES_ON = 'Reading and writing continue.';
 const MAX_NAMES = 3;
@@ -78,17 +79,12 @@ function outOfReach({ nodes, health, repair }) {
   return say('bad', 'Some files may be out of reach', text);
 }
 
-function away({ nodes, copies, cause, repair, missedWrites }) {
+function away({ nodes, copies, cause, repair }) {
   const absent = nodes.filter(isAway);
   if (absent.length === 0) return null;
-  // Everything is writable, so a majority of the owners of each file answers.
-  const left = Math.max(copies - absent.length, Math.floor(copies / 2) + 1);
-  // Only an absent node may know what another one has missed.
-  const othersHaveAll = missedWrites && nodes.every(member => isAway(member) || !missedWrites.has(member.id));
-  const isSure = othersHaveAll && !cause && repair.lastCopyChunks === 0 && repair.damagedCopies === 0;
-  const rest = isSure
-    ? `Nothing is lost: ${inWords(left)} replicas of everything are left, and reading and writing continue.`
-    : `${GOES_ON} Other replicas may be missing too.`;
+  const lacksOthers = cause || repair?.lastCopyChunks > 0 || repair?.damagedCopies > 0;
+  const rest = `${GOES_ON} ${verb(absent, 'Its', 'Their')} files have fewer replicas meanwhile.`
+    + (lacksOthers ? ' Other replicas may be missing too.' : '');
   const title = `${names(absent)} ${verb(absent, 'does', 'do')} not answer`;
   return say('bad', title, `${rest} ${outlook(absent, copies)}`);
 }
@@ -148,7 +144,17 @@ function moving({ repair, nodes, cause, copies }) {
   const mover = nodes.find(member => member.role === 'draining') ?? cause;
   const title = mover ? `${mover.label} is ${mover.owner ? 'taking' : 'handing'} over its share` : 'Data is moving';
   const isSure = onlyMoves(repair) && mover?.state === 'alive';
-  return say('move', title, `${isSure ? `${everyFileHas(copies)}. ` : ''}Reading and writing continue while data moves.`);
+  return say('move', title, `${isSure ? `${everyFileHas(copies)}. ` : ''}Reading and writing continue while data moves.`
+    + (mover?.role === 'draining' ? ` ${keepOn([mover])}` : ''));
+}
+
+const keepOn = members => `Keep ${names(members)} running until ${verb(members, 'it is', 'they are')} shown as gone.`;
+
+/** Nothing is copied at the start and the end of a drain. */
+function draining({ nodes }) {
+  const leaving = nodes.filter(member => member.role === 'draining');
+  const title = `${names(leaving)} ${verb(leaving, 'is handing over its share', 'are handing over their shares')}`;
+  return leaving.length > 0 && say('move', title, `The other nodes check their replicas. ${keepOn(leaving)}`);
 }
 
 function fullDisk({ nodes }) {
@@ -162,7 +168,7 @@ function catchingUp(facts) {
 }
 
 function backupBehind({ mirrors }) {
-  const late = mirrors.filter(mirror => mirror.warning);
+  const late = mirrors.filter(isBackupInTrouble);
   if (late.length === 0) return null;
   const buckets = new Set(late.map(mirror => mirror.bucket));
   const which = buckets.size > MAX_NAMES ? `${buckets.size} buckets` : [...buckets].join(', ');

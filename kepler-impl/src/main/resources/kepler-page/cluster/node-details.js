@@ -69,6 +69,9 @@ function Action({ member }) {
     ask(null);
     if (agrees) perform(asked, member);
   };
+  if (member.removable === false && action !== KEEP && !asked) {
+    return member.owner && html`<span class="faint">Too few nodes would remain without this one. Add a node first.</span>`;
+  }
   return html`
     <button onClick=${() => (action.outcome ? ask(action) : perform(action, member))}>${action.button}</button>
     ${asked && html`

@@ -120,11 +120,12 @@ function Name({ member, angle, outer }) {
     </g>`;
 }
 
-/** Chunks are spread evenly, so the owners that answer tell the size of the whole. */
+/** Chunks are spread evenly, so the owners that answer tell the size of the whole. After a move, some still hold more. */
 function storedBytes(state) {
   const owners = state.members.filter(member => member.owner && member.bytesUsed >= 0);
-  const uncompressed = sum(owners, member => member.bytesUsed + (member.compression?.savedBytes ?? 0));
-  return uncompressed / (sum(owners, member => member.share) * copiesOf(state) || 1);
+  const ownedBytes = ({ bytesUsed, compression, surplusBytes = 0 }) =>
+    Math.max(0, bytesUsed + (compression?.savedBytes ?? 0) - surplusBytes);
+  return sum(owners, ownedBytes) / (sum(owners, member => member.share) * copiesOf(state) || 1);
 }
 
 function Heart({ state, work, isSmall }) {

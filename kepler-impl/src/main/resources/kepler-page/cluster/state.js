@@ -1,4 +1,5 @@
 // Builds the state of the cluster from the events that ClusterEvents.java describes.
+import { inPlainWords } from '../net/problem.js';
 import { Store } from '../ui/store.js';
 
 /** The traffic of ten minutes. */
@@ -14,12 +15,11 @@ const BURST_MILLIS = 40;
 const STALE_MILLIS = 2 * POINT_MILLIS;
 
 /**
- * What the stream has said. `repair` is null until the present stream has told of it. `missedWrites` has the ids of
- * members that were away since all copies last existed. It is null until the present stream has told of such a time.
+ * What the stream has said. `repair` is null until the present stream has told of it. No verdict may depend on earlier
+ * events, because a tab that opens later must say the same.
  */
 const known = {
-  self: null, health: null, replicationFactor: null, upgrade: null, repair: null, missedWrites: null, log: [],
-  s3Uri: null, isLive: false,
+  self: null, health: null, replicationFactor: null, upgrade: null, repair: null, log: [], s3Uri: null, isLive: false,
 };
 let membersById = new Map();
 let haveMembersChanged = false;
@@ -40,23 +40,21 @@ export const copiesOf = ({ members, replicationFactor }) =>
 const HANDLERS = {
   status({ self, health, replicationFactor, members, upgrade = null, s3Uri = null, log = [] }) {
     Object.assign(known, { upgrade, s3Uri });
-    Object.assign(known, { self, health, replicationFactor, repair: null, missedWrites: null, log: log.toReversed() });
+    Object.assign(known, { self, replicationFactor, repair: null, log: log.toReversed() });
+    HANDLERS.health(health);
     membersById = new Map(members.map(member => [member.id, withMemory(member)]));
   },
   member({ member }) {
     membersById.set(member.id, withMemory(member));
-    if (member.state !== 'alive') known.missedWrites?.add(member.id);
   },
   health(health) {
-    known.health = health;
+    known.health = { ...health, reason: inPlainWords(health.reason ?? '') };
   },
   upgrade(upgrade) {
     known.upgrade = upgrade;
   },
   repair(repair) {
     known.repair = repair;
-    if (repair.complete) known.missedWrites = new Set();
-    repair.silent.forEach(id => known.missedWrites?.add(id));
   },
   log(entry) {
     known.log = [entry, ...known.log].slice(0, MAX_LOG_ENTRIES);

@@ -4,22 +4,23 @@ import { clock } from '../ui/format.js';
 import { html } from '../ui/html.js';
 import { useStore } from '../ui/store.js';
 import { Chart, TRAFFIC_LINES, totalTraffic } from './charts.js';
-import { Followers, useFollowers } from './followers.js';
+import { Followers, followed, UnsavedBuckets } from './followers.js';
 import { headlineOf } from './headline.js';
 import { Nodes } from './nodes.js';
 import { Ring } from './ring.js';
 import { cluster } from './state.js';
 import { UnreadableFiles } from './unreadable.js';
 import { Upgrade } from './upgrade.js';
-import { Work, workOf } from './work.js';
+import { DrainCheck, Work, workOf } from './work.js';
 
 export function ClusterView() {
   const state = useStore(cluster);
-  const { followers, problem } = useFollowers();
+  const { followers, problem, isKnown: knowsFollowers } = useStore(followed);
   const [chosen, choose] = useState(null);
   const work = workOf(state);
   const shared = { state, work, chosen, toggle: id => choose(before => (before === id ? null : id)) };
   const isKnown = state.members.some(member => member.id === state.self);
+  const isDraining = state.members.some(member => member.role === 'draining');
   const height = work || chosen ? 150 : 230;
   const figures = useMemo(() => html`<${Nodes} ...${shared}/><${Traffic} ...${state} height=${height}/>`,
     [state.members, chosen, height]);
@@ -30,7 +31,8 @@ export function ClusterView() {
         ${state.repair?.missingFiles > 0 && html`<${UnreadableFiles} count=${state.repair.missingFiles}/>`}
         <${Upgrade} upgrade=${state.upgrade}/>
         ${state.s3Uri && html`<p class="upgrade s3">S3 endpoint of this node: <code>${state.s3Uri}</code></p>`}
-        ${work && html`<${Work} ...${shared}/>`}
+        ${knowsFollowers && html`<${UnsavedBuckets} followers=${followers}/>`}
+        ${work ? html`<${Work} ...${shared}/>` : isDraining && html`<${DrainCheck}/>`}
         ${isKnown && html`<${Followers} ...${{ followers, problem }}/>`}
         ${isKnown && figures}
       </div>

@@ -1,7 +1,9 @@
 // Shows how far the copying is, and lets an operator limit or pause it.
-import { call } from '../net/api.js';
+import { useState } from 'preact/hooks';
+import { call, request } from '../net/api.js';
 import { may } from '../net/rights.js';
-import { bytes, duration, plural, rate } from '../ui/format.js';
+import { bytes, duration, plural, rate, sum } from '../ui/format.js';
+import { useRepeated } from '../ui/hooks.js';
 import { html } from '../ui/html.js';
 import { report } from '../ui/notices.js';
 import { Icon, ProgressBar } from '../ui/widgets.js';
@@ -9,6 +11,7 @@ import { copiesLeft, onlyMoves } from './headline.js';
 import { copiesOf, isAway } from './state.js';
 
 const LIMITS = [10e6, 50e6, 100e6, 200e6];
+const DRAIN_ASK_MILLIS = 2000;
 
 /** The repair event while there is work, else null. Copies that only wait for an absent node are no work. */
 export function workOf({ repair, members }) {
@@ -48,6 +51,21 @@ export function Work({ state, work }) {
             <${Icon} name=${paused ? 'play' : 'pause'}/>${paused ? 'Resume' : 'Pause'}
           </button>`}
       </div>
+    </section>`;
+}
+
+/** Before a drained node leaves, the other nodes read their replicas of all that it holds. */
+export function DrainCheck() {
+  const [{ left, most }, setCounts] = useState({ left: 0, most: 0 });
+  useRepeated(async signal => {
+    const { members = [] } = await request('GET', '/v1/cluster/view', { signal }).catch(() => ({}));
+    const now = sum(members, member => Math.max(0, member.leftToHandOver));
+    setCounts(before => ({ left: now, most: Math.max(before.most, now) }));
+  }, DRAIN_ASK_MILLIS);
+  return left > 0 && html`
+    <section class="work drain" aria-label="Checking">
+      <div class="work-what num"><b>${plural(left, 'chunk or file', 'chunks and files')} left to check</b></div>
+      <${ProgressBar} share=${1 - left / most} label="Checked"/>
     </section>`;
 }
 

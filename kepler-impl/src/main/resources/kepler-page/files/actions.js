@@ -1,41 +1,58 @@
 // What the buttons of the Files view do. Each action reports its own failure.
 import { may } from '../net/rights.js';
+import { onUserChange } from '../net/session.js';
 import { openFolder } from '../shell/route.js';
 import { ask, Field, FormDialog } from '../ui/dialogs.js';
-import { number, plural } from '../ui/format.js';
+import { bytes, number, plural, sum } from '../ui/format.js';
 import { html } from '../ui/html.js';
 import { announce, dismissOutcomes, notices, report } from '../ui/notices.js';
+import { guardWork } from '../ui/unfinished.js';
 import { buckets } from './buckets.js';
-import { copyFile, listPage, readBeginning, signLink } from './calls.js';
+import { copyFile, IF_ABSENT, listPage, readBeginning, readFile, signLink } from './calls.js';
 import { deleteSoon, deleteVersion, isBeingDeleted } from './deletions.js';
 import { noteWritten, publish, refresh, refreshFile } from './listing.js';
-import { asPrefix, baseName, checkKey, folderOf, visible } from './names.js';
+import { asPrefix, baseName, checkKey, checkTyped, folderOf, visible } from './names.js';
 import { chooseTargets, freeTarget } from './same-name.js';
+import { readContent, zip } from './zip.js';
 
 export const MAX_FILES = 10_000;
 
 /** Each download takes one of the browser's six connections to the node. */
 const MAX_DOWNLOADS = 20;
 
+/** The browser holds a whole archive before it saves it. */
+const MAX_ARCHIVE_BYTES = 1e9;
+const ARCHIVE_LIFE_MILLIS = 60_000;
+
 /** A download needs its frame until it has begun, and it may have to wait for others. */
 const FRAME_LIFE_MILLIS = 3600_000;
 
+const running = new Set();
+
+guardWork(() => running.size > 0);
+
+onUserChange(() => {
+  running.clear();
+  document.querySelectorAll('iframe').forEach(frame => frame.remove());
+});
+
 export const reporting = (title, action) => (...values) => {
   dismissOutcomes();
+  running.add(values);
   return action(...values).catch(error => {
     report(error, title);
     refresh();
-  });
+  }).finally(() => running.delete(values));
 };
 
-/** Replaces each folder by the files in it and below it. */
+/** Replaces each folder by the files in it and below it. Those get its key as their `chosenKey`. */
 export async function filesIn(entries, limit, command, list = listPage) {
   const files = entries.filter(entry => !entry.isFolder);
   for (const { bucket, key } of entries.filter(entry => entry.isFolder)) {
     let after;
     do {
       const page = await list(bucket, { prefix: key, after });
-      files.push(...page.files.filter(file => !isBeingDeleted(file)));
+      files.push(...page.files.filter(file => !isBeingDeleted(file)).map(file => ({ ...file, chosenKey: key })));
       after = page.next;
     } while (after && files.length <= limit);
     if (files.length > limit) break;
@@ -49,8 +66,8 @@ export const remove = reporting('Nothing was deleted.', async entries => {
 });
 
 /** A link would replace this page by an error, and a second link would cancel the first. Frames do neither. */
-export const download = reporting('The download failed.', async entries => {
-  for (const listed of await filesIn(entries, MAX_DOWNLOADS, 'kepler get')) {
+async function downloadEach(files) {
+  for (const listed of files) {
     const file = listed.isPast ? listed : await refreshFile(listed) ?? listed;
     // The page cannot see why a frame fails. So it reads the first byte itself.
     await readBeginning(file, 1);
@@ -59,6 +76,32 @@ export const download = reporting('The download failed.', async entries => {
     document.body.append(frame);
     setTimeout(() => frame.remove(), FRAME_LIFE_MILLIS);
   }
+}
+
+async function downloadArchive(files, prefix, name) {
+  const packed = [];
+  const requireRoom = sizeBytes => {
+    if (sizeBytes <= MAX_ARCHIVE_BYTES) return;
+    throw new Error(`These files have more than ${bytes(MAX_ARCHIVE_BYTES)}. Choose fewer, or use kepler get.`);
+  };
+  requireRoom(sum(files, file => file.sizeBytes));
+  for (const file of files) {
+    notices.update({ progress: `${number(packed.length)} of ${plural(files.length, 'file')} packed` });
+    packed.push({ ...file, name: file.key.slice(prefix.length), ...await readFile(file, { read: readContent }) });
+  }
+  requireRoom(sum(packed, file => file.blob.size)); // The browser unpacks files that are stored with an encoding.
+  const href = URL.createObjectURL(zip(packed));
+  Object.assign(document.createElement('a'), { href, download: `${name}.zip` }).click();
+  setTimeout(URL.revokeObjectURL, ARCHIVE_LIFE_MILLIS, href);
+  dismissOutcomes();
+}
+
+/** Folders and many files come as one archive, with their paths below `prefix`. */
+export const download = reporting('The download failed.', async (entries, prefix) => {
+  if (entries.length <= MAX_DOWNLOADS && !entries.some(entry => entry.isFolder)) return downloadEach(entries);
+  const [{ bucket, key }] = entries;
+  const name = baseName((entries.length === 1 ? key : prefix).slice(0, -1)) || bucket;
+  return downloadArchive(await filesIn(entries, MAX_FILES, 'kepler get'), prefix, name);
 });
 
 export function newFolder(bucket, prefix) {
@@ -81,7 +124,7 @@ async function copyOne(file, target) {
     return copy;
   } catch (problem) {
     if (problem.kind === 'not-found' && (await refreshFile(file))?.version !== file.version) {
-      throw new Error(`Somebody else wrote or deleted ${visible(baseName(file.key))} in the meantime.`);
+      throw new Error(`Somebody else wrote or deleted ${visible(baseName(file.key))} in the meantime.`, { cause: problem });
     }
     if (problem.kind !== 'precondition-failed') throw problem;
     const [next] = await chooseTargets(target.bucket, [target.key]);
@@ -105,22 +148,37 @@ function askForFolder(bucket, prefix) {
   return ask(FormDialog, { title: 'Copy to…', action: 'Copy', fields, accept });
 }
 
-/** `prefix` is the folder in which the entries are. Copies into that same folder get a number. */
+/** The copy of each entry gets a number. The files in a folder keep their names. */
+async function targetsBeside(entries, files) {
+  const reserved = new Set();
+  const copies = new Map();
+  for (const entry of entries) copies.set(entry.key, (await freeTarget(entry, reserved)).key);
+  const targets = files.map(({ bucket, key, chosenKey = key }) =>
+    ({ bucket, key: copies.get(chosenKey) + key.slice(chosenKey.length), condition: IF_ABSENT }));
+  targets.forEach(target => checkKey(target.key));
+  return targets;
+}
+
+function targetsIn(to, files, prefix) {
+  const keys = files.map(file => to.prefix + file.key.slice(prefix.length));
+  keys.forEach(checkKey);
+  const sources = new Set(files.filter(file => file.bucket === to.bucket).map(file => file.key));
+  const overlap = keys.find(key => sources.has(key));
+  if (overlap) throw new Error(`A copy would land on ${visible(overlap)}, which you have chosen. Pick another folder.`);
+  return chooseTargets(to.bucket, keys);
+}
+
+/** `prefix` is the folder in which the entries are. */
 export const copyTo = reporting('Copying has stopped.', async (entries, prefix) => {
   const to = await askForFolder(entries[0].bucket, prefix);
   if (!to) return;
   const files = await filesIn(entries, MAX_FILES, 'kepler cp');
-  const keys = files.map(file => to.prefix + file.key.slice(prefix.length));
-  keys.forEach(checkKey);
   const isSameFolder = to.bucket === entries[0].bucket && to.prefix === prefix;
-  const sources = new Set(to.bucket === entries[0].bucket && !isSameFolder ? files.map(file => file.key) : []);
-  const overlap = keys.find(key => sources.has(key));
-  if (overlap) throw new Error(`A copy would land on ${visible(overlap)}, which you have chosen. Pick another folder.`);
-  const targets = isSameFolder ? [] : await chooseTargets(to.bucket, keys);
+  const targets = await (isSameFolder ? targetsBeside(entries, files) : targetsIn(to, files, prefix));
   const where = visible(`${to.bucket}/${to.prefix}`);
   let copied = 0;
   for (const [index, file] of files.entries()) {
-    if (await copyOne(file, isSameFolder ? await freeTarget(file) : targets[index])) copied++;
+    if (await copyOne(file, targets[index])) copied++;
     notices.update({ progress: `${number(copied)} of ${plural(files.length, 'file')} copied to ${where}` });
   }
 });
@@ -133,6 +191,7 @@ function askForNewKey(key) {
   const accept = ({ name }) => {
     if (name.endsWith('/')) throw new Error('A name that ends with / is a folder. Add the name of the file.');
     if (name.startsWith('../')) throw new Error('A name cannot lead to the folder above. Use Copy to…');
+    if (name !== oldName) checkTyped(name);
     checkKey(folderOf(key) + name);
     return folderOf(key) + name.toWellFormed();
   };

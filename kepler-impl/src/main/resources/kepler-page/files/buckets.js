@@ -1,12 +1,11 @@
 import { call } from '../net/api.js';
 import { may } from '../net/rights.js';
-import { session } from '../net/session.js';
+import { session, userStore } from '../net/session.js';
 import { folderHref, openFolder } from '../shell/route.js';
 import { ask, Field, FormDialog, useForm } from '../ui/dialogs.js';
 import { html } from '../ui/html.js';
 import { report } from '../ui/notices.js';
 import { Orbit } from '../ui/orbit.js';
-import { Store } from '../ui/store.js';
 import { Icon, MoreButton } from '../ui/widgets.js';
 import { BucketSize, loadUsages } from './usage.js';
 
@@ -15,10 +14,8 @@ const NAME_RULE = '3 to 63 small letters, digits, dots and hyphens.';
 
 const PAGE_SIZE = 1000;
 
-/** Has the token with which the user has asked for more pages. */
-let paged = null;
-
-export const buckets = new Store({ names: null, next: undefined });
+/** `hasMorePages` says that the user has asked for more than the first page. */
+export const buckets = userStore({ names: null, next: undefined, hasMorePages: false });
 
 export const isBucketName = name => NAME.test(name);
 
@@ -33,7 +30,7 @@ async function loadPage(known, after) {
 
 /** Reads the first page again. A list of several pages would lose its position, so it only gains the open bucket. */
 export async function loadBuckets(open) {
-  const hasMorePages = paged !== null && paged.token === session.state.token;
+  const { hasMorePages } = buckets.state;
   if (!hasMorePages) await loadPage([]);
   const { names, next } = buckets.state;
   if ((next || hasMorePages) && isBucketName(open) && !names.includes(open)) {
@@ -42,7 +39,7 @@ export async function loadBuckets(open) {
 }
 
 function loadMore() {
-  paged = { token: session.state.token };
+  buckets.update({ hasMorePages: true });
   loadPage(buckets.state.names, buckets.state.next).catch(report);
 }
 

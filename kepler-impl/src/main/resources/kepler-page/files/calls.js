@@ -52,6 +52,13 @@ export async function signLink({ bucket, key, version }, { expiresInSeconds = OW
   return urlOf(path, { download });
 }
 
+/** Passes the response with this version of a file to `read`, and returns what that returns. */
+export function readFile(file, { headers, ...options }) {
+  const query = { version: file.isPast ? file.version : null };
+  const condition = conditionHeaders({ ifMatch: file.version });
+  return call('GET', pathOf('files', file), { query, headers: { ...headers, ...condition }, ...options });
+}
+
 /** Unpacks the beginning of a compressed file, as far as it can. */
 async function unpacked(bytes, format, byteCount) {
   // Small slices keep the output of each step small, and lose little when the stream fails at the end of the range.
@@ -75,15 +82,13 @@ async function unpacked(bytes, format, byteCount) {
 /** A browser fails on a range with Content-Encoding. So the page asks for the bytes as they are, and unpacks them itself. */
 export async function readBeginning(file, byteCount, signal) {
   if (file.sizeBytes === 0) return '';
-  const range = { Range: `bytes=0-${byteCount - 1}`, 'X-Kepler-Keep-Encoded': 'true' };
-  const headers = { ...range, ...conditionHeaders({ ifMatch: file.version }) };
-  const query = { version: file.isPast ? file.version : null };
+  const headers = { Range: `bytes=0-${byteCount - 1}`, 'X-Kepler-Keep-Encoded': 'true' };
   const read = async response => {
     const format = response.headers.get('X-Kepler-Content-Encoding')?.toLowerCase();
     if (format !== 'gzip' && format !== 'deflate') return response.text();
     return (await unpacked(await response.arrayBuffer(), format, byteCount)).text();
   };
-  return call('GET', pathOf('files', file), { query, headers, signal, read });
+  return readFile(file, { headers, signal, read });
 }
 
 /** Asks where the copies of a file are. `isComplete` is false if it has more than `maxChunks`. */

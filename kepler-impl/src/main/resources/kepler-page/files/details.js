@@ -23,9 +23,11 @@ function ShareDialog({ file, close }) {
   const [expiresInSeconds, setLifetime] = useState(86_400);
   const { value: link, error } = useLoaded(() => signLink(file, { expiresInSeconds }), [expiresInSeconds]);
   const { copy, isCopied } = useClipboard(link);
+  const isKept = useVersioning(file.bucket) === 'on';
   return html`
     <${Dialog} title="Share ${visible(baseName(file.key))}" onClose=${close}>
       <p>Anybody with the link can read this version of the file. It ends early if your key is removed.</p>
+      <p class="warn-text" hidden=${isKept}>The link stops working if the file is renamed, replaced or deleted.</p>
       <label class="field">Valid for
         <select value=${expiresInSeconds} onChange=${event => setLifetime(Number(event.target.value))}>
           ${LINK_LIFETIMES.map(([name, seconds]) => html`<option value=${seconds}>${name}</option>`)}

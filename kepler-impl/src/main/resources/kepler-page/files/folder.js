@@ -79,6 +79,9 @@ const Tools = ({ bucket, prefix, showsDeleted, search, onSearch }) => html`
       <button class="new-folder" aria-label="New folder" onClick=${() => newFolder(bucket, prefix)}>
         <${Icon} name="folder"/><span>New folder</span>
       </button>
+      <button class="new-folder" aria-label="Upload folder" onClick=${() => pickAndUpload(bucket, prefix, { isFolder: true })}>
+        <${Icon} name="folderUp"/><span>Upload folder</span>
+      </button>
       <${UploadButton} bucket=${bucket} prefix=${prefix}/>`}
   </div>`;
 
@@ -93,7 +96,7 @@ function ChosenTools({ entries, bucket, prefix, showsDeleted, onDone }) {
         <button class="main" hidden=${!mayWrite} onClick=${() => restoreDeleted(entries).then(onDone)}>
           <${Icon} name="again"/>Restore
         </button>` : html`
-        <button onClick=${() => download(entries)}><${Icon} name="down"/>Download</button>
+        <button onClick=${() => download(entries, prefix)}><${Icon} name="down"/>Download</button>
         <button hidden=${!may('write')} onClick=${() => copyTo(entries, prefix)}>Copy to…</button>
         <button class="danger" hidden=${!mayWrite} onClick=${() => remove(entries).then(onDone)}>
           <${Icon} name="trash"/>Delete

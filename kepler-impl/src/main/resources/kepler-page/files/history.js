@@ -1,8 +1,14 @@
 // Reads the versions that a bucket keeps. A past version is a FileInfo with `isPast`, which is read by its id.
 import { call } from '../net/api.js';
+import { limiter } from '../net/waiting.js';
 import { pathOf } from './calls.js';
 
 const VERSIONS_PER_PAGE = 20;
+
+/** A folder with more pages of versions is listed without proof that it has a deleted file. */
+const MAX_PAGES_PER_FOLDER = 10;
+
+const inTurn = limiter(3);
 
 const listVersions = (bucket, query, signal) => call('GET', `/v1/versions/${bucket}`, { query, signal });
 
@@ -34,5 +40,17 @@ export async function listDeletedPage(bucket, { after: { openMarker, ...position
   }
   // Without `afterVersion`, the next page skips the older versions of the last name.
   const rest = waiting && waiting.key === page.next && { openMarker: waiting, afterVersion: page.nextVersion };
-  return { files, commonPrefixes: page.commonPrefixes, next: page.next && { after: page.next, ...rest } };
+  const wanted = await Promise.all(page.commonPrefixes.map(prefix => inTurn(() => hasDeleted(bucket, prefix, signal))));
+  const commonPrefixes = page.commonPrefixes.filter((_, index) => wanted[index]);
+  return { files, commonPrefixes, next: page.next && { after: page.next, ...rest } };
+}
+
+async function hasDeleted(bucket, prefix, signal) {
+  let after;
+  for (let pages = 0; pages < MAX_PAGES_PER_FOLDER; pages++) {
+    const { files, next } = await listDeletedPage(bucket, { prefix, after }, signal);
+    if (files.length > 0 || !next) return files.length > 0;
+    after = next;
+  }
+  return true;
 }

@@ -1,8 +1,9 @@
 // The entries of the open folder: its files or its deleted files. An entry is a FileInfo, or a place with `isFolder`.
+import { onUserChange, userStore } from '../net/session.js';
 import { byName } from '../ui/format.js';
-import { Store } from '../ui/store.js';
 import { findFile, listPage } from './calls.js';
 import { listDeletedPage } from './history.js';
+import { watchUsage } from './usage.js';
 
 /** Beyond this, the user has to search. */
 const MAX_ENTRIES = 100_000;
@@ -15,13 +16,15 @@ const PUBLISH_MILLIS = 100;
 
 const NOTHING = { entries: [], pages: 0, next: undefined, error: null };
 
-export const listing = new Store({ bucket: '', prefix: '', showsDeleted: false, search: '', ...NOTHING });
+export const listing = userStore({ bucket: '', prefix: '', showsDeleted: false, search: '', ...NOTHING });
 
 let byKey = new Map();
 let publishing = null;
 
 /** The running request, and what this page has changed since it began. Its answer may lack those changes. */
 let loading = null;
+
+onUserChange(() => byKey.clear());
 
 /** Within one folder, the old entries stay until the new ones are there. */
 export function showFolder(folder, search) {
@@ -85,6 +88,7 @@ export function publish() {
 }
 
 function change(bucket, apply) {
+  watchUsage(bucket);
   if (bucket !== listing.state.bucket) return;
   apply();
   loading?.changes.push(apply);

@@ -15,9 +15,10 @@ export const visible = name => name
 
 export const Name = ({ of }) => html`<bdi>${visible(of)}</bdi>`;
 
-/** Turns report.pdf into report (2).pdf. */
-export const numbered = (key, number) =>
-  folderOf(key) + baseName(key).replace(/(?<=.)(\.tar)?\.[^.]*$|$/, ending => ` (${number})${ending}`);
+/** Turns report.pdf into report (2).pdf, and the folder 2026.1/ into 2026.1 (2)/. */
+export const numbered = (key, number, isFolder) => (isFolder
+  ? `${key.slice(0, -1)} (${number})/`
+  : folderOf(key) + baseName(key).replace(/(?<=.)(\.tar)?\.[^.]*$|$/, ending => ` (${number})${ending}`));
 
 export function checkKey(key) {
   const { length } = new TextEncoder().encode(key);
@@ -26,5 +27,16 @@ export function checkKey(key) {
   }
 }
 
+/** A key may have such parts, but whoever types them means something else. */
+export function checkTyped(path) {
+  if (path.split('/').some(part => ['', '.', '..'].includes(part.trim()))) {
+    throw new Error('A name cannot be blank, “.” or “..”, and neither can a folder in it. Do not begin it with /.');
+  }
+}
+
 /** Makes a prefix of a folder that somebody typed. */
-export const asPrefix = text => text.replace(/^\/+/, '').replace(/[^/]$/, '$&/');
+export function asPrefix(text) {
+  const path = text.replace(/^\/+|\/$/g, '');
+  if (path) checkTyped(path);
+  return path && `${path}/`;
+}

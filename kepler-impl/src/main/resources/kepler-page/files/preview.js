@@ -16,7 +16,7 @@ const TEXT_BYTES = 64_000;
 const KINDS = [
   ['image', /^image\//, /\.(png|jpe?g|gif|webp|avif)$/i],
   ['audio', /^audio\//, /\.(mp3|ogg|wav|flac|m4a)$/i],
-  ['video', /^video\//, /\.(mp4|webm)$/i],
+  ['video', /^video\/(?!mp2t)/, /\.(mp4|webm)$/i], // Browsers take TypeScript for mp2t, which none of them plays.
   ['text', /^text\/|\b(json|ndjson|xml|yaml|toml|javascript|sh|sql)$/, /\.(txt|md|log|csv|json|ya?ml|toml|conf)$/i],
   ['pdf', /^application\/pdf$/],
 ];
@@ -31,10 +31,18 @@ function kindOf({ key, contentType }) {
 const Placeholder = ({ children }) =>
   html`<div class="preview none"><${Icon} name="file" size=${28}/><span>${children}</span></div>`;
 
-function TextPreview({ file, label }) {
-  const { value, error } = useLoaded(signal => readBeginning(file, TEXT_BYTES, signal), []);
+/** The cut may go through the last character. */
+const looksLikeText = text => !text.includes('\0') && !text.slice(0, -1).includes('\ufffd');
+
+/** Source files have countless types, or none. So a file of no known `kind` is shown if it begins like a text. */
+function TextPreview({ file, kind, label }) {
+  const { value = '', error } = useLoaded(signal => readBeginning(file, TEXT_BYTES, signal), []);
   if (error) return html`<${Placeholder}>${error.message}<//>`;
-  return html`<pre class="preview code" tabindex="0" role="group" aria-label=${label}>${value}</pre>`;
+  if (!kind && !(value && looksLikeText(value))) return html`<${Placeholder}>${value && 'No preview for this type.'}<//>`;
+  const isCut = file.sizeBytes > TEXT_BYTES || new Blob([value]).size > Math.max(file.sizeBytes, TEXT_BYTES - 4);
+  return html`
+    <pre class="preview code" tabindex="0" role="group" aria-label=${label}>${value}</pre>
+    ${isCut && html`<small>This is only the beginning. Download the file to see all of it.</small>`}`;
 }
 
 function LinkedPreview({ file, kind, label }) {
@@ -59,9 +67,8 @@ export function Preview({ file }) {
   const kind = kindOf(file);
   const label = `Preview of ${visible(baseName(file.key))}`;
   if (file.sizeBytes === 0) return html`<${Placeholder}>This file is empty.<//>`;
-  if (!kind) return html`<${Placeholder}>No preview for this type.<//>`;
   if (kind === 'image' && file.sizeBytes > MAX_IMAGE_BYTES) {
     return html`<${Placeholder}>No preview for images above ${bytes(MAX_IMAGE_BYTES)}.<//>`;
   }
-  return html`<${kind === 'text' ? TextPreview : LinkedPreview} key=${origin} ...${{ file, kind, label }}/>`;
+  return html`<${!kind || kind === 'text' ? TextPreview : LinkedPreview} key=${origin} ...${{ file, kind, label }}/>`;
 }

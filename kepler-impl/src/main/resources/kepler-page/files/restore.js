@@ -74,9 +74,9 @@ export const restoreDeleted = restoring('Restoring has stopped.', async entries 
     notices.update({ progress: `${number(restored)} of ${plural(files.length, 'file')} restored` });
   }
   publish();
+  refresh();
   if (spared.length === 0) return;
   const what = spared.length === 1 ? `${nameOf(spared[0])} was` : `${plural(spared.length, 'file')} were`;
   const them = spared.length === 1 ? 'it' : 'them';
   notices.update({ error: { title: `${what} not restored.`, text: `Somebody else wrote ${them} in the meantime.` } });
-  refresh();
 });

@@ -6,7 +6,7 @@ import { plural } from '../ui/format.js';
 import { html } from '../ui/html.js';
 import { Dialog } from '../ui/widgets.js';
 import { findFile, IF_ABSENT, listPage } from './calls.js';
-import { deleteNow, isBeingDeleted } from './deletions.js';
+import { deleteNow, isBeingDeleted, showFoldersOf } from './deletions.js';
 import { folderOf, numbered, visible } from './names.js';
 import { loadVersioning } from './settings.js';
 
@@ -32,11 +32,16 @@ async function findExisting(bucket, keys) {
   return findExisting(bucket, keys);
 }
 
-/** The target for "Keep both". It avoids the keys in `reserved`, and adds its own. */
-export async function freeTarget({ bucket, key }, reserved = new Set()) {
+async function isTaken({ bucket, key }, isFolder) {
+  if (!isFolder) return Boolean(await findFile({ bucket, key }));
+  return (await listPage(bucket, { prefix: key, limit: 1 })).files.length > 0;
+}
+
+/** The target for "Keep both", also of a folder. It avoids the keys in `reserved`, and adds its own. */
+export async function freeTarget({ bucket, key, isFolder }, reserved = new Set()) {
   for (let number = 2; ; number++) {
-    const target = { bucket, key: numbered(key, number), condition: IF_ABSENT };
-    if (!reserved.has(target.key) && !await findFile(target).catch(ifForbidden(undefined))) {
+    const target = { bucket, key: numbered(key, number, isFolder), condition: IF_ABSENT };
+    if (!reserved.has(target.key) && !await isTaken(target, isFolder).catch(ifForbidden(false))) {
       reserved.add(target.key);
       return target;
     }
@@ -47,7 +52,7 @@ export async function freeTarget({ bucket, key }, reserved = new Set()) {
 export const replacingCondition = place =>
   findFile(place).then(file => (file ? { ifMatch: file.version } : IF_ABSENT), ifForbidden({}));
 
-/** Returns a target for each key, or null where the user skips it. */
+/** Returns a target for each key, or null where the user skips it. Throws an AbortError if the user cancels. */
 export async function chooseTargets(bucket, keys) {
   if (keys.length === 0) return [];
   const existing = await findExisting(bucket, keys);
@@ -60,10 +65,12 @@ export async function chooseTargets(bucket, keys) {
   for (const key of keys) {
     const file = existing.get(key);
     if (file && !answer.isForAll) answer = await ask(SameNameDialog, { name: key.slice(depth), more: --more, isKept });
+    if (!answer) throw new DOMException('The user has cancelled.', 'AbortError');
     if (!file) targets.push({ bucket, key, condition: IF_ABSENT });
     else if (answer.choice === 'replace') targets.push({ bucket, key, condition: { ifMatch: file.version } });
     else targets.push(answer.choice === 'both' ? await freeTarget(file, reserved) : null);
   }
+  showFoldersOf(bucket, keys);
   return targets;
 }
 
@@ -71,7 +78,7 @@ function SameNameDialog({ name, more, isKept, close }) {
   const [isForAll, setForAll] = useState(false);
   const choose = choice => () => close({ choice, isForAll });
   return html`
-    <${Dialog} title="${visible(name)} is already here" onClose=${() => close({ choice: 'skip', isForAll: true })}>
+    <${Dialog} title="${visible(name)} is already here" onClose=${() => close(null)}>
       <p>If you replace it, the old version ${isKept ? 'stays in the bucket' : 'cannot be brought back'}.</p>
       ${more > 0 && html`
         <label class="same">
@@ -82,6 +89,7 @@ function SameNameDialog({ name, more, isKept, close }) {
         <button class="main" autofocus onClick=${choose('both')}>Keep both</button>
         <button onClick=${choose('replace')}>Replace</button>
         <button class="quiet" onClick=${choose('skip')}>Skip</button>
+        <button class="quiet" onClick=${() => close(null)}>Cancel</button>
       </div>
     <//>`;
 }

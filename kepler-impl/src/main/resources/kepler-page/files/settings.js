@@ -1,10 +1,11 @@
 // Reads and changes the settings of a bucket.
 import { call } from '../net/api.js';
 import { may } from '../net/rights.js';
-import { Store, useStore } from '../ui/store.js';
+import { userStore } from '../net/session.js';
+import { useStore } from '../ui/store.js';
 
 /** The versioning of each bucket whose settings the page has read. */
-const known = new Store({ versioning: new Map() });
+const known = userStore({ versioning: new Map() });
 
 const pathOf = bucket => `/v1/buckets/${bucket}/settings`;
 

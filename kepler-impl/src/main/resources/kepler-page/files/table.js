@@ -5,7 +5,7 @@ import { html } from '../ui/html.js';
 import { announce } from '../ui/notices.js';
 import { rowHeight, Spacer, useVisibleRows } from '../ui/visible-rows.js';
 import { Icon } from '../ui/widgets.js';
-import { loadMore } from './listing.js';
+import { isFull, loadMore } from './listing.js';
 import { visible } from './names.js';
 
 const SCREENS_AHEAD = 5;
@@ -22,14 +22,22 @@ for (const type of ['keydown', 'pointerdown']) {
 
 function Head({ rows, showsDeleted, hasMore, order, chosenKeys, onOrder, onChoose }) {
   const chosen = useMemo(() => rows.filter(row => chosenKeys.has(row.key)).length, [rows, chosenKeys]);
-  const chooseAll = () => onChoose(new Set(chosen > 0 ? [] : rows.map(row => row.key)));
+  // "All" includes the pages that are not loaded yet, so nothing is chosen until they are.
+  const [wantsAll, setWantsAll] = useState(false);
+  useLayoutEffect(() => {
+    if (!wantsAll) return;
+    if (hasMore && !isFull()) return loadMore();
+    setWantsAll(false);
+    onChoose(new Set(rows.map(row => row.key)));
+  }, [wantsAll, rows]);
+  const chooseAll = () => (chosen > 0 ? onChoose(new Set()) : setWantsAll(!wantsAll));
   const direction = order.isDescending ? 'descending' : 'ascending';
   const sortBy = field => onOrder({ field, isDescending: field === order.field && !order.isDescending });
   return html`
     <thead><tr aria-rowindex="1">
       <th class="tick">
         <input type="checkbox" aria-label="Choose all" checked=${chosen > 0}
-          indeterminate=${chosen > 0 && chosen < rows.length} onChange=${chooseAll}/>
+          indeterminate=${wantsAll || (chosen > 0 && chosen < rows.length)} onChange=${chooseAll}/>
       </th>
       ${columnsOf(showsDeleted).map(([field, title, style]) => html`
         <th scope="col" class=${style} aria-sort=${field === order.field ? direction : null}>

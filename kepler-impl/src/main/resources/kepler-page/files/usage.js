@@ -1,17 +1,26 @@
 // The size and the quota of each bucket. A usage has a `count` once the cluster has counted, and may have a `quota`.
 import { callOnce, request } from '../net/api.js';
+import { onUserChange, userStore } from '../net/session.js';
+import { sleep } from '../net/waiting.js';
 import { bytes, percent } from '../ui/format.js';
 import { html } from '../ui/html.js';
-import { Store, useStore } from '../ui/store.js';
+import { useStore } from '../ui/store.js';
 
+const FIRST_MILLIS = 1000;
 const AGAIN_MILLIS = 5000;
 const MAX_ASKS = 12;
 
 /** From this share of its quota on, a bucket gets the colour of a warning. */
 const NEARLY_FULL = 0.9;
 
-const usages = new Store({ byBucket: new Map() });
+const usages = userStore({ byBucket: new Map() });
 const askAgain = new Map(); // a timer for each page of buckets
+const asksLeft = new Map(); // for each bucket that this page has changed
+
+onUserChange(() => {
+  askAgain.forEach(timer => clearTimeout(timer));
+  asksLeft.clear();
+});
 
 function note(...found) {
   usages.update({ byBucket: new Map([...usages.state.byBucket, ...found.map(usage => [usage.bucket, usage])]) });
@@ -30,6 +39,18 @@ export async function loadUsages(query, asks = 1) {
 }
 
 export const loadUsage = (bucket, signal) => request('GET', `/v1/buckets/${bucket}/usage`, { signal }).then(note);
+
+/** Keeps the size of a bucket fresh after a change. A large bucket may not be counted at once, so it asks for a minute. */
+export async function watchUsage(bucket) {
+  const isWatched = asksLeft.has(bucket);
+  asksLeft.set(bucket, MAX_ASKS);
+  if (isWatched) return;
+  for (await sleep(FIRST_MILLIS); asksLeft.get(bucket) > 0; await sleep(AGAIN_MILLIS)) {
+    asksLeft.set(bucket, asksLeft.get(bucket) - 1);
+    await loadUsage(bucket).catch(() => {});
+  }
+  asksLeft.delete(bucket);
+}
 
 export const countNow = bucket => callOnce('POST', `/v1/buckets/${bucket}/usage`).then(note);
 

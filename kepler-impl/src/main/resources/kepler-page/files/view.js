@@ -1,6 +1,7 @@
 // The Files view: the buckets, and the open folder of one of them.
 import { useEffect } from 'preact/hooks';
 import { folderHref, redirect, route } from '../shell/route.js';
+import { useWindowEvent } from '../ui/hooks.js';
 import { html } from '../ui/html.js';
 import { report } from '../ui/notices.js';
 import { useStore } from '../ui/store.js';
@@ -13,9 +14,9 @@ export function FilesView() {
   // The name comes from a link that anybody can write, and it becomes part of paths.
   const isNamed = isBucketName(place.bucket);
   const { bucket, prefix, showsDeleted = false } = isNamed ? place : { bucket: names?.[0], prefix: '' };
-  useEffect(() => {
-    loadBuckets(place.bucket ?? '').catch(report);
-  }, [place.bucket]);
+  const load = () => void loadBuckets(place.bucket ?? '').catch(report);
+  useEffect(load, [place.bucket]);
+  useWindowEvent('focus', load);
   useEffect(() => {
     if (!isNamed && bucket) redirect(place, folderHref(bucket));
   }, [place, bucket]);

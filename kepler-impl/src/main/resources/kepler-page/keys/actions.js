@@ -1,13 +1,14 @@
 // What the buttons of the Keys view do. Each tells `note` the id of the key, and the key as it is now or null.
+import { useState } from 'preact/hooks';
 import { visible } from '../files/names.js';
-import { reloadRights } from '../net/api.js';
+import { reloadSession } from '../net/api.js';
 import { session } from '../net/session.js';
 import { useClipboard } from '../ui/clipboard.js';
 import { ask, Field, FormDialog, Question } from '../ui/dialogs.js';
 import { html } from '../ui/html.js';
 import { announce, dismissOutcomes, report } from '../ui/notices.js';
 import { Dialog, IconButton } from '../ui/widgets.js';
-import { createKey, deleteKey, patchKey } from './calls.js';
+import { createKey, deleteKey, loadKey, patchKey } from './calls.js';
 import { changesOf, KeyFields } from './form.js';
 
 const isOwn = key => key.id === session.state.id;
@@ -21,14 +22,18 @@ function CopiedField({ label, name, value }) {
     </div>`;
 }
 
-const SecretDialog = ({ name, id, secret, token, close }) => html`
-  <${Dialog} title="The key of ${visible(name)}" onClose=${close}>
-    <p>Copy it now. Nobody can show you its secret again.</p>
-    <${CopiedField} label="Whole key, for this page and KEPLER_KEY" name="token" value=${token}/>
-    <${CopiedField} label="Access key id, for S3" name="keyId" value=${id}/>
-    <${CopiedField} label="Secret access key, for S3" name="secret" value=${secret}/>
-    <div class="does"><button class="main" onClick=${close}>I have copied it</button></div>
-  <//>`;
+function SecretDialog({ name, id, secret, token, close }) {
+  const [isAsking, setAsking] = useState(false);
+  return html`
+    <${Dialog} title="The key of ${visible(name)}" onClose=${() => setAsking(true)}>
+      <p>Copy it now. Nobody can show you its secret again.</p>
+      <${CopiedField} label="Whole key, for this page and KEPLER_KEY" name="token" value=${token}/>
+      <${CopiedField} label="Access key id, for S3" name="keyId" value=${id}/>
+      <${CopiedField} label="Secret access key, for S3" name="secret" value=${secret}/>
+      ${isAsking && html`<p class="wrong" role="alert">Have you copied the key? Its secret is gone once you close this.</p>`}
+      <div class="does"><button class="main" onClick=${close}>I have copied it</button></div>
+    <//>`;
+}
 
 export function newKey(note) {
   const accept = async values => {
@@ -42,8 +47,14 @@ export function newKey(note) {
 
 export function changeKey(key, note) {
   const accept = async values => {
-    note(key.id, await patchKey(key, changesOf(values, key)));
-    if (isOwn(key)) reloadRights();
+    try {
+      note(key.id, await patchKey(key, changesOf(values, key)));
+    } catch (problem) {
+      if (problem.kind !== 'precondition-failed') throw problem;
+      note(key.id, await loadKey(key));
+      throw new Error('Somebody else changed this key, so nothing was saved. Cancel, and open it again.', { cause: problem });
+    }
+    if (isOwn(key)) reloadSession();
   };
   const fields = html`
     ${isOwn(key) && html`<p>You are signed in with this key.</p>`}<${KeyFields} ...${key}/>`;
@@ -61,7 +72,7 @@ export async function removeKey(key, note) {
     note(key.id, null);
     announce(`${name} is removed`);
     document.querySelector('.keys .main')?.focus(); // The button that had the focus is gone.
-    if (isOwn(key)) reloadRights();
+    if (isOwn(key)) reloadSession();
   } catch (problem) {
     report(problem, `Removing ${name} has failed.`);
   }

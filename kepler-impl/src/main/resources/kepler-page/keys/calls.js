@@ -5,13 +5,21 @@ const PAGE_SIZE = 200;
 
 const pathOf = ({ id }) => `/v1/access-keys/${encodeURIComponent(id)}`;
 
-export const listKeys = (prefix, after, signal) =>
-  call('GET', '/v1/access-keys', { query: { prefix: prefix || null, after, limit: PAGE_SIZE }, signal });
+/** A node cannot search by name, so a search asks for all keys at once. */
+export const listKeys = (wantsAll, after, signal) =>
+  call('GET', '/v1/access-keys', { query: wantsAll ? {} : { after, limit: PAGE_SIZE }, signal });
+
+export const loadKey = key => call('GET', pathOf(key));
 
 /** Returns the key with its `secret` and `token`, which no later call tells. */
 export const createKey = json => callOnce('POST', '/v1/access-keys', { json });
 
-export const patchKey = (key, json) => callOnce('PATCH', pathOf(key), { json });
+/** Fails unless each field that it replaces still is as in `key`. */
+export function patchKey(key, changes) {
+  const expected = Object.fromEntries(Object.keys(changes).map(field => [field, key[field] ?? null]));
+  if (changes.rights) expected.offline = Boolean(key.offline);
+  return callOnce('PATCH', pathOf(key), { json: { ...changes, expected } });
+}
 
 export const deleteKey = key =>
   callOnce('DELETE', pathOf(key)).catch(problem => problem.kind === 'not-found' || Promise.reject(problem));

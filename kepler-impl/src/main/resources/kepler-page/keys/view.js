@@ -26,20 +26,23 @@ export function KeysView() {
 }
 
 function KeyList() {
-  const [prefix, setPrefix] = useState('');
+  const [search, setSearch] = useState('');
+  const wanted = search.trim().toLowerCase();
+  const isSearch = wanted !== '';
   // What this page has changed, by id. Reading all pages again would lose the position in the list.
   const [changed, setChanged] = useState(new Map());
-  const { pages, error, loadMore } = usePages((after, signal) => listKeys(prefix, after, signal), [prefix]);
+  const { pages, error, loadMore } = usePages((after, signal) => listKeys(isSearch, after, signal), [isSearch]);
   const note = (id, key) => setChanged(before => new Map(before).set(id, key));
   const listed = pages.flatMap(page => page.accessKeys).map(key => [key.id, key]);
-  const keys = [...new Map([...listed, ...changed]).values()].filter(key => key?.id.startsWith(prefix));
+  const keys = [...new Map([...listed, ...changed]).values()]
+    .filter(key => key && `${key.name} ${key.id}`.toLowerCase().includes(wanted));
   if (pages.length === 1 && !loadMore) keys.sort((one, other) => byName(one.name, other.name));
   return html`
     <div class="tools">
       <label class="find">
         <${Icon} name="search"/>
-        <input type="search" placeholder="Id begins with…" aria-label="Show ids that begin with" autocomplete="off"
-          autocapitalize="off" value=${prefix} onInput=${event => setPrefix(event.target.value.trim())}/>
+        <input type="search" placeholder="Name or id" aria-label="Find keys by name or id" autocomplete="off"
+          autocapitalize="off" value=${search} onInput=${event => setSearch(event.target.value)}/>
       </label>
       <span class="count" role="status">
         ${pages.length > 0 && (loadMore ? `${number(keys.length)}+ keys` : plural(keys.length, 'key'))}
@@ -54,7 +57,7 @@ function KeyList() {
       </tr></thead>
       <tbody>${keys.map(key => html`<${Row} key=${key.id} accessKey=${key} note=${note}/>`)}</tbody>
     </table>
-    ${pages.length > 0 && keys.length === 0 && !prefix && html`<p>There is no access key yet.</p>`}
+    ${pages.length > 0 && keys.length === 0 && !isSearch && html`<p>There is no access key yet.</p>`}
     ${error && html`<p class="wrong" role="alert">${error.message}</p>`}
     <${MoreButton} onClick=${loadMore}>More keys<//>`;
 }

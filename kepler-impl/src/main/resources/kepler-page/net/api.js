@@ -1,12 +1,17 @@
 // Calls the HTTP API on the connected node, with the key of the session.
 import { notices } from '../ui/notices.js';
-import { checkConnection, connection, noteAnswer } from './connection.js';
+import { checkConnection, connection, noteAnswer, noteCluster, passHeader } from './connection.js';
 import { Problem } from './problem.js';
-import { session } from './session.js';
-import { backoffMillis, sleep } from './waiting.js';
+import { changeUser, NOBODY, session, userSignal } from './session.js';
+import { backoffMillis, sleep, whenAborted } from './waiting.js';
 
 /** A machine that loses power closes no connection. So a slow call makes the page check its node this often. */
 const CHECK_MILLIS = 10_000;
+
+const REFUSALS = {
+  disabled: 'This key is disabled. An operator can enable it again.',
+  expired: 'This key has expired. An operator can extend it.',
+};
 
 let clusterClockOffset = 0;
 
@@ -23,6 +28,7 @@ export function urlOf(path, query = {}) {
 function headersOf({ headers, json, token = session.state.token }) {
   return {
     'X-Requested-With': 'kepler-page', // keeps the browser's own password dialog closed
+    ...passHeader(),
     ...(token && { Authorization: `Bearer ${token}` }),
     ...(json && { 'Content-Type': 'application/json' }),
     ...headers,
@@ -41,6 +47,8 @@ async function exchange(method, path, options, signal) {
   return read(response);
 }
 
+const withUser = signal => AbortSignal.any([userSignal(), signal].filter(Boolean));
+
 const readJson = response => (response.status === 204 ? null : response.json());
 
 /**
@@ -52,16 +60,17 @@ const readJson = response => (response.status === 204 ? null : response.json());
 export async function request(method, path, options = {}) {
   const { origin } = connection.state;
   const { token } = session.state;
+  const stopped = withUser(options.signal);
   const moved = new AbortController();
   const unsubscribe = connection.subscribe(() => connection.state.origin !== origin && moved.abort());
   const watchdog = options.isEndless ? undefined : setInterval(checkConnection, CHECK_MILLIS);
   try {
-    return await exchange(method, path, options, AbortSignal.any([moved.signal, options.signal].filter(Boolean)));
+    return await exchange(method, path, options, AbortSignal.any([moved.signal, stopped]));
   } catch (error) {
-    options.signal?.throwIfAborted();
+    stopped.throwIfAborted();
     // The refusal of an earlier key may arrive after the next sign-in.
     if (error.kind === 'unauthorized' && token === session.state.token) {
-      session.update({ needsKey: true, refusal: error, token: null, rights: null });
+      session.update({ needsKey: true, refusal: error.message, token: null, rights: null });
     }
     // Every failure of the network is a TypeError.
     throw error instanceof TypeError || moved.signal.aborted ? new Problem('unreachable') : error;
@@ -76,14 +85,15 @@ export async function request(method, path, options = {}) {
  * `onDelay` gets the problem and the time of the next attempt, and null at the end. By default a banner shows them.
  */
 export async function retry(attempt, { signal, onDelay = delay => notices.update({ delay }) } = {}) {
+  const stopped = withUser(signal);
   let failures = 0;
   try {
     for (;;) {
-      signal?.throwIfAborted();
+      stopped.throwIfAborted();
       try {
         return await attempt();
       } catch (problem) {
-        await recover(problem, failures++, signal, onDelay);
+        await recover(problem, failures++, stopped, onDelay);
       }
     }
   } finally {
@@ -93,11 +103,12 @@ export async function retry(attempt, { signal, onDelay = delay => notices.update
 
 async function recover(problem, failures, signal, onDelay) {
   if (problem.kind === 'unauthorized') {
-    await session.until(state => !state.needsKey);
+    await Promise.race([session.until(state => !state.needsKey), whenAborted(signal)]);
+    signal.throwIfAborted();
     if (session.state.token) return;
   }
   if (!problem.isTemporary) throw problem;
-  if (problem.kind === 'unreachable') await checkConnection();
+  if (problem.kind === 'unreachable') await Promise.race([checkConnection(), whenAborted(signal)]);
   const millis = Math.max(problem.retryAfterMillis, backoffMillis(failures));
   // A change of node has a banner of its own.
   if (problem.kind !== 'unreachable' || failures > 0) onDelay({ problem, retryAt: Date.now() + millis });
@@ -110,27 +121,38 @@ export const call = (method, path, options) => retry(() => request(method, path,
 /** Repeats the request only after a sign-in. A change that the cluster cannot make now must not happen hours later. */
 export const callOnce = (method, path, options) => retry(() => request(method, path, options).catch(problem => {
   if (!problem.isTemporary) throw problem;
-  const doubt = problem.kind === 'unavailable' ? '' : ' The change may have happened all the same.';
-  throw new Error((problem.detail || problem.message) + doubt);
+  throw new Error(problem.kind === 'unavailable'
+    ? problem.message
+    : 'No answer has come. The change may have happened all the same.');
 }));
 
+async function askSession(send, token) {
+  const answer = await send('GET', '/v1/session', { token });
+  noteCluster(answer.page);
+  return answer;
+}
+
+/** After a reload, the tab goes on with its key. */
 export async function loadSession() {
-  const { auth } = await call('GET', '/v1/session');
-  session.update({ auth, needsKey: auth === 'keys' });
-}
-
-/** Returns false if the cluster does not know this key. */
-export async function signIn(token) {
-  if (!/^[ -~]+$/.test(token)) return false;
-  const { auth, id, rights } = await call('GET', '/v1/session', { token });
-  if (rights) session.update({ auth, token, id, rights, needsKey: false, refusal: null });
-  return Boolean(rights);
-}
-
-/** An operator may have changed the rights of the key. If this fails, the page goes on with those that it knows. */
-export async function reloadRights() {
   const { token } = session.state;
-  const { rights } = token ? await request('GET', '/v1/session').catch(() => ({})) : {};
+  const { auth, id = null, rights = null, refused } = await askSession(call, token);
+  const isNeeded = auth === 'keys' && !rights;
+  const refusal = token && isNeeded ? REFUSALS[refused] ?? new Problem('unauthorized').message : null;
+  session.update({ auth, id, rights, token: rights && token, needsKey: isNeeded, refusal });
+}
+
+/** Throws if the cluster refuses this key. */
+export async function signIn(token) {
+  const { auth, id, rights, refused } = /^[ -~]+$/.test(token) ? await askSession(call, token) : {};
+  if (!rights) throw new Error(REFUSALS[refused] ?? 'This key and secret do not belong together.');
+  await changeUser(auth === 'keys' ? id : NOBODY);
+  session.update({ auth, token, id, rights, needsKey: false, refusal: null });
+}
+
+/** The members or the rights of the key may have changed. If this fails, the page goes on with what it knows. */
+export async function reloadSession() {
+  const { token } = session.state;
+  const { rights } = await askSession(request, token).catch(() => ({}));
   const isNew = rights && JSON.stringify(rights) !== JSON.stringify(session.state.rights);
   if (isNew && token === session.state.token) session.update({ rights });
 }

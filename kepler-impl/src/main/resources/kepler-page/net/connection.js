@@ -4,10 +4,6 @@ import { backoffMillis, sleep } from './waiting.js';
 
 const PROBE_TIMEOUT_MILLIS = 8000;
 
-/** The Content-Security-Policy allows only these. Behind a proxy there is only the first. */
-const ORIGINS = [location.origin, ...document.querySelector('meta[name=kepler-fallbacks]').content.split(' ')]
-  .filter(Boolean);
-
 export const connection = new Store({
   origin: location.origin,
   label: location.host, // the node's name, once it has told
@@ -16,6 +12,9 @@ export const connection = new Store({
   retryAt: null,
 });
 
+/** The origins of other members, and the pass with which they accept this page. Behind a proxy there are neither. */
+let page = { fallbacks: [], pass: 'none' };
+
 let heardAt = Date.now();
 let search = null;
 let pause = new AbortController();
@@ -23,6 +22,13 @@ let pause = new AbortController();
 export function noteAnswer() {
   heardAt = Date.now();
 }
+
+/** Takes the field `page` of a session. A node of an older release leaves it out. */
+export function noteCluster(told) {
+  page = told ?? page;
+}
+
+export const passHeader = () => ({ 'X-Kepler-Page': page.pass });
 
 export const tryNow = () => pause.abort();
 
@@ -36,13 +42,13 @@ export function checkConnection({ isStopping = false } = {}) {
 
 async function findNode(isStopping) {
   const { origin, label } = connection.state;
-  const others = ORIGINS.filter(other => other !== origin);
+  const others = [location.origin, ...page.fallbacks].filter(other => other !== origin);
   let found = (!isStopping && await firstToAnswer([origin])) || await firstToAnswer(others);
   for (let failures = 0; !found; failures++) {
     pause = new AbortController();
     connection.update({ lostAt: heardAt, retryAt: Date.now() + backoffMillis(failures) });
     await sleep(backoffMillis(failures), pause.signal);
-    found = await firstToAnswer(ORIGINS);
+    found = await firstToAnswer([origin, ...others]);
   }
   const move = found === origin ? {} : { origin: found, label: new URL(found).host, leftLabel: label };
   connection.update({ ...move, lostAt: null, retryAt: null });
@@ -51,7 +57,8 @@ async function findNode(isStopping) {
 const firstToAnswer = origins => Promise.any(origins.map(probe)).catch(() => null);
 
 async function probe(origin) {
-  const response = await fetch(`${origin}/v1/session`, { signal: AbortSignal.timeout(PROBE_TIMEOUT_MILLIS) });
+  const signal = AbortSignal.timeout(PROBE_TIMEOUT_MILLIS);
+  const response = await fetch(`${origin}/v1/session`, { headers: passHeader(), signal });
   if (!(await response.json()).auth) throw new Error(`${origin} refuses this page`);
   return origin;
 }

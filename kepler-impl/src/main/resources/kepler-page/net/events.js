@@ -1,11 +1,16 @@
 // Reads GET /v1/cluster/events. It uses fetch, because EventSource cannot send a key.
-import { request } from './api.js';
+import { reloadSession, request } from './api.js';
 import { checkConnection, connection, noteAnswer } from './connection.js';
 import { session } from './session.js';
 import { backoffMillis, sleep } from './waiting.js';
 
 /** A node sends something every 10 seconds. */
 const MAX_SILENCE_MILLIS = 25_000;
+
+/** Members change in bursts. */
+const BURST_MILLIS = 300;
+
+let reloading = null;
 
 /** Calls `onEvent(name, data)` while the tab is visible. All tabs share six connections to a node. */
 export function followEvents(onEvent) {
@@ -24,6 +29,7 @@ async function follow(onEvent, signal) {
   let failures = 0;
   const deliver = (name, data) => {
     if (name === 'status') noteLabel(data);
+    if (name === 'status' || name === 'member') learnFallbacks();
     if (name === 'bye') checkConnection({ isStopping: true });
     try {
       onEvent(name, data);
@@ -41,6 +47,13 @@ async function follow(onEvent, signal) {
     else await checkConnection();
     await sleep(backoffMillis(failures), signal);
   }
+}
+
+function learnFallbacks() {
+  reloading ??= sleep(BURST_MILLIS).then(() => {
+    reloading = null;
+    reloadSession();
+  });
 }
 
 function noteLabel({ self, members }) {

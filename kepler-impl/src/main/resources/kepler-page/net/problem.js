@@ -30,7 +30,13 @@ function unauthorized({ detail }) {
 /** The node cannot tell whether a write has happened, because a later one has replaced it. Asking again never helps. */
 const OVERTAKEN = /an earlier attempt may have (been accepted and overwritten|written version)/;
 
-const asSentence = text => text.replace(/^./, first => first.toUpperCase()).replace(/[^.]$/, '$&.');
+/** A node also tells programmers what to call, in parentheses. */
+const FOR_PROGRAMMERS = / \((without a gateway([^()]|\(\))*|[a-z]+[A-Z][a-z]\w*)\)/g;
+
+/** Writes a message of a node for the user of this page. */
+export const inPlainWords = text => text.replace(FOR_PROGRAMMERS, '').replaceAll(/\$keys\b(\/\*)?/g, 'the access keys');
+
+const asSentence = text => inPlainWords(text).replace(/^./, first => first.toUpperCase()).replace(/[^.]$/, '$&.');
 
 /** A failed call. `kind` is the end of the problem's type, or "unreachable". `detail` has the node's own words. */
 export class Problem extends Error {

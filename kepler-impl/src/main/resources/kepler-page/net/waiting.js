@@ -14,6 +14,8 @@ export function sleep(millis, signal) {
   });
 }
 
+export const whenAborted = signal => new Promise(resolve => signal.addEventListener('abort', resolve, { once: true }));
+
 /** Returns a function that runs tasks in order, at most `limit` at a time. */
 export function limiter(limit) {
   const waiting = [];

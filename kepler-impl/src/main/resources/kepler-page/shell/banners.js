@@ -1,7 +1,9 @@
 import { useEffect, useRef, useState } from 'preact/hooks';
 import { cluster } from '../cluster/state.js';
+import { deletions } from '../files/deletions.js';
 import { connection, tryNow } from '../net/connection.js';
-import { clock, duration, plural } from '../ui/format.js';
+import { session } from '../net/session.js';
+import { clock, duration, number, plural } from '../ui/format.js';
 import { html } from '../ui/html.js';
 import { notices } from '../ui/notices.js';
 import { useStore } from '../ui/store.js';
@@ -64,16 +66,29 @@ function MissingBanner() {
     <//>`;
 }
 
+function DeletionBanner() {
+  const { total, ended } = useStore(deletions);
+  return total > 0 && html`
+    <${Banner} tone="plain" title="Deleting ${plural(total, 'file')}.">
+      <span class="num" aria-live="off">${number(total - ended)} left.</span> Keep this page open.
+    <//>`;
+}
+
 export function Banners() {
   const { error, delay, progress, announcement } = useStore(notices);
   const { lostAt } = useStore(connection);
+  const { needsKey } = useStore(session);
   const dismiss = notice => () => notices.update({ [notice]: null });
+  const waiting = delay && !lostAt && html`<${Banner}><${Delay} ...${delay}/><//>`;
+  // The other banners may name files, and anybody can see the sign-in.
+  if (needsKey) return html`<div role="status" aria-atomic="false"><${ConnectionBanner}/>${waiting}</div>`;
   return html`
     <div role="status" aria-atomic="false">
       <${ConnectionBanner}/>
       <${MissingBanner}/>
       <${KeyBanner}/>
-      ${delay && !lostAt && html`<${Banner}><${Delay} ...${delay}/><//>`}
+      ${waiting}
+      <${DeletionBanner}/>
       ${progress && html`<${Banner} tone="plain" onClose=${dismiss('progress')}>${progress}<//>`}
       ${error && html`<${Banner} tone="bad" title=${error.title} onClose=${dismiss('error')}>${error.text}<//>`}
       <p class="unseen">${announcement}</p>

@@ -1,4 +1,5 @@
 // The address names the place: #/cluster, #/keys, #/buckets, #/files/{bucket}/{prefix} or the same with #/deleted.
+import { NOBODY, onUserChange } from '../net/session.js';
 import { Store } from '../ui/store.js';
 
 function decode(part) {
@@ -31,3 +32,10 @@ export function redirect(from, href) {
 }
 
 addEventListener('hashchange', () => route.update(parse(location.hash)));
+
+// The address has the names of the last user's bucket and folder.
+onUserChange(lastUser => {
+  if (lastUser === NOBODY) return;
+  history.replaceState(null, '', folderHref(''));
+  route.update(parse(location.hash));
+});

@@ -15,7 +15,7 @@ function tokenOf(form) {
 function Introduction() {
   const { label } = useStore(connection);
   const { refusal } = useStore(session);
-  if (refusal) return html`<p>${refusal.message}</p>`;
+  if (refusal) return html`<p>${refusal}</p>`;
   return html`<p>You are connected to <b>${label}</b>. Any node of this cluster will do.</p>`;
 }
 
@@ -28,9 +28,7 @@ export function SignIn() {
   useEffect(() => document.getElementById('key').focus(), []);
   const submit = event => {
     event.preventDefault();
-    signIn(tokenOf(event.target)).then(
-      isValid => isValid || setError('This key and secret do not belong together.'),
-      problem => setError(problem.message));
+    signIn(tokenOf(event.target)).catch(problem => setError(problem.message));
   };
   const cancel = () => session.update({ needsKey: false });
   return html`

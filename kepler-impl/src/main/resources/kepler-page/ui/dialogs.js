@@ -1,10 +1,11 @@
 // Lets an action ask the user and await the answer.
 import { useRef, useState } from 'preact/hooks';
+import { userStore } from '../net/session.js';
 import { html } from './html.js';
-import { Store, useStore } from './store.js';
+import { useStore } from './store.js';
 import { Dialog } from './widgets.js';
 
-const questions = new Store({ queue: [] });
+const questions = userStore({ queue: [] });
 
 /** Shows a dialog after those before it. Returns what the dialog passes to its property `close`. */
 export function ask(Component, properties) {

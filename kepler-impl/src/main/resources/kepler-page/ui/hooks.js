@@ -1,4 +1,5 @@
 import { useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks';
+import { sleep } from '../net/waiting.js';
 
 /** Listens to an event of the window while the component is drawn. */
 export function useWindowEvent(name, listener) {
@@ -18,6 +19,16 @@ export function useLoaded(load, inputs) {
     return () => stop.abort();
   }, inputs);
   return result;
+}
+
+/** Calls `step(signal)` at once and then after each pause, while the tab is visible. It must not fail. */
+export function useRepeated(step, pauseMillis) {
+  useLoaded(async signal => {
+    while (!signal.aborted) {
+      if (!document.hidden) await step(signal);
+      await sleep(pauseMillis, signal);
+    }
+  }, [pauseMillis]);
 }
 
 /**

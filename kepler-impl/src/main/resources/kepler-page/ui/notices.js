@@ -1,7 +1,7 @@
-import { Store } from './store.js';
+import { userStore } from '../net/session.js';
 
 /** What the banners say: an error, a call that waits, how far an action is, and a sentence for screen readers. */
-export const notices = new Store({ error: null, delay: null, progress: null, announcement: '' });
+export const notices = userStore({ error: null, delay: null, progress: null, announcement: '' });
 
 /** Shows an error that has no place of its own on the page. */
 export function report(error, title = '') {

@@ -1,16 +1,20 @@
 // Remembers values across reloads. A browser may forbid that or lack the room, and the page then works without.
 const PREFIX = 'kepler.';
 
-function withStorage(action) {
+function withStorage(action, name = 'localStorage') {
   try {
-    return action(localStorage);
+    return action(window[name]);
   } catch {
     return null;
   }
 }
 
-export const recall = name => withStorage(storage => JSON.parse(storage.getItem(PREFIX + name)));
-export const remember = (name, value) => withStorage(storage => storage.setItem(PREFIX + name, JSON.stringify(value)));
+/** Keeps a value for this tab alone. */
+export const IN_TAB = 'sessionStorage';
+
+export const recall = (name, where) => withStorage(storage => JSON.parse(storage.getItem(PREFIX + name)), where);
+export const remember = (name, value, where) =>
+  withStorage(storage => storage.setItem(PREFIX + name, JSON.stringify(value)), where);
 export const forget = name => withStorage(storage => storage.removeItem(PREFIX + name));
 
 /** Returns the values whose names begin like this. */

@@ -14,6 +14,7 @@ const ICONS = {
   file: 'M3.5 1.5h6l3 3v10h-9zM9.5 1.5v3h3',
   fold: 'M3.5 10 8 5.5l4.5 4.5',
   folder: 'M1.5 4.5v8.5h13V5.5H8L6.5 3.5h-5z',
+  folderUp: 'M1.5 4.5v8.5h13V5.5H8L6.5 3.5h-5zM8 11.5v-4M6.2 9.2 8 7.4l1.8 1.8',
   here: 'M8 13.5a5.5 5.5 0 1 0 0-11 5.5 5.5 0 0 0 0 11zM8 8.6a.6.6 0 1 0 0-1.2.6.6 0 0 0 0 1.2z',
   leave: 'M6.5 2.5h-4v11h4M6.5 8H14M11 5l3 3-3 3',
   link: 'M6.5 9.5l3-3M7 4.5l1.5-1.5a3 3 0 0 1 4.3 4.3L11.3 8.8M9 11.5 7.5 13a3 3 0 0 1-4.3-4.3L4.7 7.2',
@@ -64,5 +65,12 @@ export function Dialog({ title, onClose, children }) {
     // Closing gives the focus back, and removing alone does not.
     return () => dialog.close();
   }, []);
-  return html`<dialog ref=${element} aria-label=${title} onCancel=${onClose}><h2>${title}</h2>${children}</dialog>`;
+  const cancel = event => {
+    event.preventDefault();
+    onClose();
+  };
+  // A browser does not let a page refuse Escape twice in a row.
+  const reopen = ({ target }) => target.isConnected && target.showModal();
+  return html`
+    <dialog ref=${element} aria-label=${title} onCancel=${cancel} onClose=${reopen}><h2>${title}</h2>${children}</dialog>`;
 }

@@ -10,8 +10,8 @@ const reportRefusal = error => report(error, 'Nothing was uploaded.');
 const carriesFiles = event => event.dataTransfer.types.includes('Files');
 
 /** Returns no files if the user cancels. */
-export function pickFiles({ multiple }) {
-  const input = Object.assign(document.createElement('input'), { type: 'file', multiple, hidden: true });
+export function pickFiles(attributes) {
+  const input = Object.assign(document.createElement('input'), { type: 'file', hidden: true, ...attributes });
   document.body.append(input);
   return new Promise(resolve => {
     input.onchange = () => resolve([...input.files]);
@@ -20,9 +20,10 @@ export function pickFiles({ multiple }) {
   }).finally(() => input.remove());
 }
 
-export async function pickAndUpload(bucket, prefix) {
-  const files = await pickFiles({ multiple: true });
-  await addUploads(bucket, files.map(file => ({ file, key: prefix + file.name }))).catch(reportRefusal);
+export async function pickAndUpload(bucket, prefix, { isFolder = false } = {}) {
+  const files = await pickFiles(isFolder ? { webkitdirectory: true } : { multiple: true });
+  const items = files.map(file => ({ file, key: prefix + (file.webkitRelativePath || file.name) }));
+  await addUploads(bucket, items).catch(reportRefusal);
 }
 
 /** Adds the file, or all files below the folder, to `items`. */

@@ -1,9 +1,11 @@
 // Holds the uploads of this tab, and starts them in order. They go on while the user looks at other places.
 import { checkKey, folderOf } from '../files/names.js';
 import { chooseTargets } from '../files/same-name.js';
+import { onUserChange } from '../net/session.js';
 import { number, plural } from '../ui/format.js';
 import { announce } from '../ui/notices.js';
 import { Store } from '../ui/store.js';
+import { guardWork } from '../ui/unfinished.js';
 import { isPhone } from '../ui/visible-rows.js';
 import { totalMeter } from './rate-meter.js';
 import { MAX_BODIES } from './transfer.js';
@@ -46,7 +48,7 @@ function redraw() {
 }
 
 export function requireRoomFor(count) {
-  if (count + all.length - inState('done').length > MAX_UPLOADS) {
+  if (count + all.filter(upload => !upload.hasEnded).length > MAX_UPLOADS) {
     throw new Error(`The page uploads up to ${number(MAX_UPLOADS)} files at a time. Choose fewer, or use kepler put.`);
   }
 }
@@ -70,11 +72,9 @@ export async function addUploads(bucket, items) {
   onChange();
 }
 
-export const clearFinished = () => inState('done').forEach(upload => upload.remove());
+export const clearFinished = () => all.filter(upload => upload.hasEnded).forEach(upload => upload.remove());
 
-addEventListener('beforeunload', event => {
-  if (all.some(upload => !['done', 'interrupted', 'changed'].includes(upload.state))) event.preventDefault();
-});
+guardWork(() => all.some(upload => !upload.hasEnded && !['interrupted', 'changed'].includes(upload.state)));
 
 // Tabs share the records. An upload that another tab still has is not interrupted, and must not be cancelled here.
 const otherTabs = new BroadcastChannel('kepler-uploads');
@@ -85,3 +85,10 @@ otherTabs.onmessage = ({ data: { isQuestion, ownIds } }) => {
   onChange();
 };
 otherTabs.postMessage({ isQuestion: true });
+
+onUserChange(() => {
+  all.forEach(upload => upload.abandon());
+  all = Upload.recallAll(onChange);
+  uploads.update({ all, isUnfolded: !isPhone() || all.length > 0 });
+  otherTabs.postMessage({ isQuestion: true });
+});

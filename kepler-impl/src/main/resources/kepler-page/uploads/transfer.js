@@ -109,6 +109,7 @@ export class Transfer {
     this.#upload.versionHeader ??= newVersionHeader();
     const { versionHeader } = this.#upload;
     const headers = { 'Content-Type': this.#contentType, ...conditionHeaders(target.condition), ...versionHeader };
+    this.#upload.mayBeWritten = true;
     return retry(() => this.#put('files', 1, { headers, body }), this.#retrying);
   }
 
@@ -122,6 +123,7 @@ export class Transfer {
       while (missing.length > 0) await this.#putPart(status, missing.shift());
     }));
     await this.#requireUnchanged();
+    upload.mayBeWritten = true;
     return callUpload('POST', upload, { headers: conditionHeaders(upload.target.condition), ...this.#retrying });
   }
 

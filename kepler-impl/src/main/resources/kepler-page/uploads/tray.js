@@ -25,6 +25,7 @@ function sentenceOf(upload) {
   const progress = `${bytes(upload.doneBytes)} of ${bytes(upload.size)}`;
   if (upload.error) return upload.error.message;
   if (upload.state === 'interrupted') return `Choose the file again to resume at ${percent(shareOf([upload]))}`;
+  if (upload.state === 'cancelled') return 'Cancelled after it was sent. It may have arrived all the same.';
   if (upload.state === 'paused') return `Paused at ${progress}`;
   if (!upload.transfer) return 'Waiting';
   if (connection.state.lostAt) return `Waiting for a node at ${progress}`;
@@ -54,7 +55,7 @@ function controlOf(upload) {
 function Line({ upload }) {
   const { state, name } = upload;
   const control = controlOf(upload);
-  const removal = state === 'done' ? `Remove from this list: ${name}` : `Cancel ${name}`;
+  const removal = upload.hasEnded ? `Remove from this list: ${name}` : `Cancel ${name}`;
   return html`
     <li class=${state}>
       <bdi class="up-name">${name}</bdi>
@@ -83,11 +84,12 @@ function Lines({ all }) {
     </ul>`;
 }
 
-function titleOf(active, unfinished) {
+function titleOf(all, active, unfinished) {
   if (active.length > 0) return `Uploading ${plural(active.length, 'file')}`;
   const failed = unfinished.filter(upload => upload.error).length;
   if (failed > 0) return `${plural(failed, 'file is', 'files are')} not uploaded`;
-  return unfinished.length > 0 ? 'Uploads are waiting' : 'All uploads are done';
+  if (unfinished.length > 0) return 'Uploads are waiting';
+  return all.every(upload => upload.state === 'done') ? 'All uploads are done' : 'Some uploads were cancelled';
 }
 
 function ButtonsForAll({ all, active, unfinished }) {
@@ -107,13 +109,13 @@ export function UploadTray() {
   const { all, isUnfolded } = useStore(uploads);
   if (all.length === 0) return null;
   const active = all.filter(upload => upload.isActive);
-  const unfinished = all.filter(upload => upload.state !== 'done');
+  const unfinished = all.filter(upload => !upload.hasEnded);
   const recent = all.filter(upload => upload.addedAt >= unfinished[0]?.addedAt);
   return html`
     <section class="uploads ${isUnfolded ? 'open' : ''}" aria-label="Uploads">
       <header>
         <button class="fold" aria-expanded=${isUnfolded} onClick=${() => uploads.update({ isUnfolded: !isUnfolded })}>
-          <${Icon} name="fold"/><b>${titleOf(active, unfinished)}</b>
+          <${Icon} name="fold"/><b>${titleOf(all, active, unfinished)}</b>
           <span class="num">${active.length > 0 && paceOf(active, totalMeter).join(', ')}</span>
         </button>
         <${ButtonsForAll} ...${{ all, active, unfinished }}/>

@@ -1,6 +1,7 @@
 import { noteWritten, refresh } from '../files/listing.js';
 import { baseName, visible } from '../files/names.js';
 import { freeTarget, replacingCondition } from '../files/same-name.js';
+import { NOBODY, session } from '../net/session.js';
 import { announce } from '../ui/notices.js';
 import { forget, recallAll, remember } from '../ui/storage.js';
 import { abortParts, FileChangedError, fitsStoredParts, Transfer } from './transfer.js';
@@ -8,6 +9,9 @@ import { abortParts, FileChangedError, fitsStoredParts, Transfer } from './trans
 /** The cluster keeps parts for a week after the last one. */
 const RECORD_LIFE_MILLIS = 7 * 86_400_000;
 const RECORD = 'upload.';
+
+/** After these problems, the upload has not changed the file. */
+const REFUSALS = ['precondition-failed', 'forbidden', 'quota-exceeded'];
 
 /**
  * One file on its way into the cluster.
@@ -18,6 +22,7 @@ const RECORD = 'upload.';
  *   sending -> conflict -> waiting    somebody else wrote the name, and the user decides
  *   sending -> changed                the file on the disk is not the same any more
  *   interrupted -> waiting            after a reload, the user chooses the file again
+ *   any -> cancelled                  the user has removed it, but a node may write the file all the same
  *   any -> removed
  */
 export class Upload {
@@ -33,6 +38,9 @@ export class Upload {
   /** Names a put of the whole file, once it has begun. */
   versionHeader = null;
 
+  /** Whether the request that writes the file has left the browser. Nothing can call it back. */
+  mayBeWritten = false;
+
   storedBytes = 0;
 
   /** Set while sending. */
@@ -42,6 +50,7 @@ export class Upload {
   stored = null;
 
   #onChange;
+  #user = session.state.user;
   #replacing;
 
   /** While the upload is interrupted, `file` has only name, size and date. */
@@ -52,11 +61,12 @@ export class Upload {
     this.#onChange = onChange;
   }
 
-  /** Returns the unfinished uploads in parts that this browser remembers. */
+  /** Returns the unfinished uploads in parts that this browser remembers for the present user. */
   static recallAll(onChange) {
     const isExpired = record => Date.now() - record.savedAt > RECORD_LIFE_MILLIS;
     recallAll(RECORD).filter(isExpired).forEach(record => forget(RECORD + record.id));
-    return recallAll(RECORD).map(({ file, target, id, storedBytes }) =>
+    const isOwn = ({ user = NOBODY }) => user === session.state.user;
+    return recallAll(RECORD).filter(isOwn).map(({ file, target, id, storedBytes }) =>
       Object.assign(new Upload(file, target, onChange), { state: 'interrupted', id, storedBytes }));
   }
 
@@ -66,6 +76,10 @@ export class Upload {
 
   get doneBytes() {
     return this.state === 'done' ? this.size : this.storedBytes + (this.transfer?.unconfirmedBytes ?? 0);
+  }
+
+  get hasEnded() {
+    return this.state === 'done' || this.state === 'cancelled';
   }
 
   get isActive() {
@@ -95,6 +109,7 @@ export class Upload {
   }
 
   async #fail(error) {
+    if (REFUSALS.includes(error.kind)) this.mayBeWritten = false;
     if (error.kind === 'precondition-failed') {
       // "Replace" is about the version that is there while the user is asked, and about no later one.
       this.#replacing = await replacingCondition(this.target);
@@ -151,7 +166,15 @@ export class Upload {
   }
 
   remove() {
-    if (this.state !== 'done') this.#dropParts();
+    const isUnsure = this.mayBeWritten && !this.hasEnded;
+    if (!this.hasEnded) this.#dropParts();
+    this.#become(isUnsure ? 'cancelled' : 'removed');
+    if (isUnsure) refresh();
+  }
+
+  /** Leaves no trace in the browser. The cluster frees the parts after a week. */
+  abandon() {
+    forget(RECORD + this.id);
     this.#become('removed');
   }
 
@@ -171,6 +194,7 @@ export class Upload {
   noteStored(storedBytes) {
     const { id, target, file: { name, size, lastModified } } = this;
     this.storedBytes = storedBytes;
-    remember(RECORD + id, { id, target, file: { name, size, lastModified }, storedBytes, savedAt: Date.now() });
+    const file = { name, size, lastModified };
+    remember(RECORD + id, { id, target, file, storedBytes, user: this.#user, savedAt: Date.now() });
   }
 }

@@ -113,8 +113,16 @@ public final class Authenticator {
 
     /** Returns the holder of a key. Empty if the key is unknown, wrong, expired or disabled. */
     public Optional<Caller> holder(String id, Credentials shown) {
-        boolean matches = keysOf(id).anyMatch(key -> isEqual(shown.bearerToken(), key.bearerToken()));
-        return matches ? caller(id) : Optional.empty();
+        return matches(id, shown) ? caller(id) : Optional.empty();
+    }
+
+    /** Returns the stored key, valid or not, if its secret was shown. */
+    public Optional<AccessKey> storedKey(String id, Credentials shown) {
+        return keys.find(id).filter(stored -> matches(id, shown)).map(StoredKey::key);
+    }
+
+    private boolean matches(String id, Credentials shown) {
+        return keysOf(id).anyMatch(key -> isEqual(shown.bearerToken(), key.bearerToken()));
     }
 
     private Stream<Credentials> keysOf(String id) {
@@ -207,6 +215,21 @@ public final class Authenticator {
                 : now.stream().map(Derived::linkKey);
         String secretOfMaker = keys.find(by).map(StoredKey::secret).orElse("");
         return linkKeys.map(linkKey -> signing.signature(linkKey, secretOfMaker));
+    }
+
+    /**
+     * The passes that prove to any node that a member has served the web console from this origin. The first one is handed out.
+     * There is none before the node has joined a cluster without a secret.
+     */
+    public Stream<String> pagePasses(String origin) {
+        return signatures(
+                "",
+                (hmac, noMaker) ->
+                        hmac.hashString("web console of " + origin, UTF_8).toString());
+    }
+
+    public boolean isPagePass(String shown, String origin) {
+        return pagePasses(origin).anyMatch(right -> isEqual(shown, right));
     }
 
     /** Seals the snapshots of one file for one caller. On an open gateway, all callers may read the same. */

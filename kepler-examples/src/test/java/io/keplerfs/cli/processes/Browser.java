@@ -28,10 +28,10 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * Uses the browser page as a person does, with real events of mouse and keyboard. Closing it fails the test after an error on
+ * Uses the browser page in Chromium as a person does, with real events of mouse and keyboard. Closing it fails the test after an error on
  * the console, a violation of the Content-Security-Policy, or a request to a host that is no member.
  */
-final class Browser implements AutoCloseable {
+class Browser implements AutoCloseable {
     private static final Path SCREENSHOTS = Path.of("target", "screenshots");
     static final Duration PATIENCE = Duration.ofSeconds(Long.getLong("browser.patience", Daemons.PATIENCE.toSeconds()));
     private static final int MOST_AIMS = 10;
@@ -57,7 +57,7 @@ final class Browser implements AutoCloseable {
             "ArrowDown",
             40);
 
-    final Chromium devTools = new Chromium();
+    final BrowserProcess devTools;
     private final Queue<String> errors = new ConcurrentLinkedQueue<>();
     private final Set<String> calledOrigins = ConcurrentHashMap.newKeySet();
     private final Set<String> allowedOrigins = new HashSet<>();
@@ -65,7 +65,7 @@ final class Browser implements AutoCloseable {
 
     /** @param members read again at the end, so that nodes may join */
     Browser(List<Daemon> members) throws IOException {
-        this.members = members;
+        this(members, new Chromium());
         members.forEach(member -> allow(member.url()));
         watch();
         Stream.of("Page", "Runtime", "Log").forEach(domain -> devTools.call(domain + ".enable", Map.of()));
@@ -74,6 +74,15 @@ final class Browser implements AutoCloseable {
         devTools.call("Emulation.setLocaleOverride", Map.of("locale", "en-GB"));
         devTools.call("Emulation.setFocusEmulationEnabled", Map.of("enabled", true));
         viewport(1440, 900).theme("light");
+    }
+
+    Browser(List<Daemon> members, BrowserProcess process) {
+        this.members = members;
+        this.devTools = process;
+    }
+
+    void noteError(String error) {
+        errors.add(error);
     }
 
     private void watch() {
@@ -89,7 +98,13 @@ final class Browser implements AutoCloseable {
             // Chromium fetches the icon of the tab at a time of its own. By then the node may have stopped.
             boolean isLateIcon = String.valueOf(entry.get("url")).contains("/logo.svg")
                     && entry.get("text").getAsString().contains("net::ERR_");
-            if (entry.get("level").getAsString().equals("error") && !isFailedCall && !isRefusedProbe && !isLateIcon) {
+            // The page of a link names no icon.
+            boolean isGuessedIcon = String.valueOf(entry.get("url")).contains("/favicon.ico");
+            if (entry.get("level").getAsString().equals("error")
+                    && !isFailedCall
+                    && !isRefusedProbe
+                    && !isLateIcon
+                    && !isGuessedIcon) {
                 errors.add(entry.toString());
             }
         });
@@ -118,13 +133,32 @@ final class Browser implements AutoCloseable {
     }
 
     Browser open(String url) {
-        allow(url).devTools.call("Page.navigate", Map.of("url", url));
+        allow(url).navigate(url);
         return awaitLoaded();
+    }
+
+    /** Loads the page as in a new tab, where nobody is signed in. */
+    Browser openAnew(String url) {
+        navigate("about:blank");
+        awaitTrue("location.href === 'about:blank'");
+        JsonElement script = devTools.call(
+                        "Page.addScriptToEvaluateOnNewDocument", Map.of("source", "sessionStorage.clear()"))
+                .get("identifier");
+        open(url).devTools.call("Page.removeScriptToEvaluateOnNewDocument", Map.of("identifier", script));
+        return this;
+    }
+
+    void navigate(String url) {
+        devTools.call("Page.navigate", Map.of("url", url));
+    }
+
+    void beginReload() {
+        devTools.call("Page.reload", Map.of());
     }
 
     Browser reload() {
         evaluate("window.isOld = true");
-        devTools.call("Page.reload", Map.of());
+        beginReload();
         return awaitTrue("!window.isOld").awaitLoaded();
     }
 
@@ -154,6 +188,10 @@ final class Browser implements AutoCloseable {
                 ? script
                 : script.formatted(
                         Stream.of(arguments).map(Chromium.GSON::toJson).toArray());
+        return valueOf(expression);
+    }
+
+    JsonElement valueOf(String expression) {
         JsonObject answer = devTools.call(
                 "Runtime.evaluate", Map.of("expression", expression, "awaitPromise", true, "returnByValue", true));
         if (answer.has("exceptionDetails")) {
@@ -221,7 +259,7 @@ final class Browser implements AutoCloseable {
         throw new AssertionError(argument + " moves away from each click");
     }
 
-    private void clickAt(JsonObject point) {
+    void clickAt(JsonObject point) {
         for (String type : List.of("mousePressed", "mouseReleased")) {
             devTools.call(
                     "Input.dispatchMouseEvent",
@@ -232,8 +270,23 @@ final class Browser implements AutoCloseable {
     /** Replaces the text of a field. */
     Browser fill(String selector, String text) {
         clickOn(selector).evaluate("document.activeElement.select()");
-        devTools.call("Input.insertText", Map.of("text", text));
+        type(text);
         return this;
+    }
+
+    void type(String text) {
+        devTools.call("Input.insertText", Map.of("text", text));
+    }
+
+    /** Pastes into a field of its own, and returns what the clipboard has given. */
+    String paste() {
+        evaluate("probe.offerField()");
+        pressPaste();
+        return evaluate("probe.takeField()").getAsString();
+    }
+
+    void pressPaste() {
+        devTools.call("Input.dispatchKeyEvent", Map.of("type", "keyDown", "commands", List.of("paste")));
     }
 
     /** Presses keys one after the other. Each is a character or a name like ArrowDown. */
@@ -295,11 +348,15 @@ final class Browser implements AutoCloseable {
     }
 
     void download(Path directory, List<String> names, Runnable click) {
-        devTools.call("Browser.setDownloadBehavior", Map.of("behavior", "allow", "downloadPath", directory.toString()));
+        downloadTo(directory);
         click.run();
         await().atMost(PATIENCE)
                 .ignoreExceptions()
                 .untilAsserted(() -> assertThat(directory.toFile().list()).containsExactlyInAnyOrderElementsOf(names));
+    }
+
+    void downloadTo(Path directory) {
+        devTools.call("Browser.setDownloadBehavior", Map.of("behavior", "allow", "downloadPath", directory.toString()));
     }
 
     /** Lets requests fail whose address matches a pattern. The next call replaces the patterns. */
@@ -315,8 +372,7 @@ final class Browser implements AutoCloseable {
     /** Writes target/screenshots/name.png. */
     Path screenshot(String name) {
         evaluate("probe.drawn()");
-        String png =
-                devTools.call("Page.captureScreenshot", Map.of()).get("data").getAsString();
+        String png = capture().get("data").getAsString();
         try {
             return Files.write(
                     Files.createDirectories(SCREENSHOTS).resolve(name + ".png"),
@@ -324,6 +380,10 @@ final class Browser implements AutoCloseable {
         } catch (IOException failure) {
             throw new UncheckedIOException(failure);
         }
+    }
+
+    JsonObject capture() {
+        return devTools.call("Page.captureScreenshot", Map.of());
     }
 
     /** Checks that axe finds nothing against WCAG 2.2 AA, and that nothing scrolls sideways. */

@@ -132,8 +132,8 @@ class ClusterPageIT {
             check(browser.awaitText("pre", "SEEDS=127.0.0.1:" + nodes.a().port("GOSSIP_PORT")), "one-node");
             nodes.join("node-b");
             nodes.join("node-c");
-            browser.awaitText("h1", CALM).click("node-c").click("Drain…").click("Drain");
-            browser.signIn(operatorKey(nodes.a())).awaitText(".banner", "drained");
+            browser.awaitText("h1", CALM).click("node-c").awaitText(".row-does", "Too few nodes would remain");
+            assertThat(browser.text(".row-does button")).isEqualTo("Close");
 
             damageAllCopies(browser, nodes);
 

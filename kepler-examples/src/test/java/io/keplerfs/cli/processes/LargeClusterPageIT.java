@@ -21,9 +21,9 @@ class LargeClusterPageIT {
             List.of("madeUp.member(4, {state: 'dead'}); madeUp.repair({missingFiles: 12})", "12 files cannot be read"),
             List.of("madeUp.member(4, {diskFull: true})", "The disk of node-004 is nearly full"),
             List.of("madeUp.member(4, {state: 'suspect'})", "node-004 is unreachable"),
-            List.of("madeUp.member(4, {state: 'dead'})", "two replicas of everything are left"),
+            List.of("madeUp.member(4, {state: 'dead'})", "Its files have fewer replicas meanwhile."),
             List.of(
-                    "madeUp.member(3, {state: 'left'}); madeUp.member(4, {state: 'dead'}); madeUp.member(3, {})",
+                    "madeUp.member(4, {state: 'dead'}); madeUp.repair({lastCopyChunks: 1})",
                     "Other replicas may be missing too."),
             List.of("madeUp.member(4, {state: 'dead', waitsBecause: 'whole-zone'})", "A whole zone is away"),
             List.of("madeUp.member(4, {state: 'dead', waitsBecause: 'only-replicas'})", "may have no other replica"),

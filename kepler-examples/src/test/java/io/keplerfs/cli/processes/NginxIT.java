@@ -3,7 +3,6 @@ package io.keplerfs.cli.processes;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
-import static org.awaitility.Awaitility.await;
 
 import io.keplerfs.Bucket;
 import io.keplerfs.Credentials;
@@ -29,8 +28,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.stream.Collectors;
-import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -46,7 +43,6 @@ class NginxIT {
     @TempDir
     private Path home;
 
-    private final String program = ToolCheck.program("nginx");
     private final int port = FreePorts.next();
     private final List<AutoCloseable> running = new ArrayList<>();
 
@@ -71,22 +67,7 @@ class NginxIT {
     }
 
     private void startNginx(String servers) throws IOException {
-        String temporary = Stream.of("client_body", "proxy", "fastcgi", "uwsgi", "scgi")
-                .map(kind -> kind + "_temp_path " + home.resolve(kind) + ";")
-                .collect(Collectors.joining());
-        Path config = Files.writeString(
-                home.resolve("nginx.conf"),
-                "daemon off; master_process off; pid nginx.pid; error_log stderr; events {} http { access_log off; "
-                        + temporary + servers + "}");
-        Process nginx = new ProcessBuilder(program, "-p", home.toString(), "-c", config.toString())
-                .redirectErrorStream(true)
-                .redirectOutput(home.resolve("nginx.log").toFile())
-                .start();
-        running.add(() -> nginx.destroyForcibly().waitFor());
-        await().atMost(Daemons.PATIENCE).until(() -> !nginx.isAlive() || Files.exists(home.resolve("nginx.pid")));
-        assertThat(nginx.isAlive())
-                .as(Files.readString(home.resolve("nginx.log")))
-                .isTrue();
+        running.add(Nginx.start(home, servers));
     }
 
     @ParameterizedTest
@@ -139,22 +120,8 @@ class NginxIT {
                 .statusCode();
     }
 
-    /** Two of the three nodes in it are down. */
     private void startAsDocumented() throws Exception {
-        int node = startNode(List.of(SECRET));
-        List<String> openssl = new ArrayList<>(List.of(ToolCheck.program("openssl")));
-        openssl.addAll(List.of(
-                "req -x509 -newkey rsa:2048 -nodes -subj /CN=test -keyout files.key -out files.crt".split(" ")));
-        assertThat(new ProcessBuilder(openssl).directory(home.toFile()).start().waitFor())
-                .isZero();
-        startNginx(Files.readString(Path.of("../docs/operating/security.md"))
-                .split("```nginx")[1]
-                .split("```")[0]
-                .replace("10.0.0.1:3000", "127.0.0.1:" + FreePorts.next())
-                .replace("10.0.0.2:3000", "127.0.0.1:" + node)
-                .replace("10.0.0.3:3000", "127.0.0.1:" + FreePorts.next())
-                .replace("listen 443", "listen 127.0.0.1:" + port)
-                .replace("/etc/nginx", home.toString()));
+        running.add(Nginx.asDocumented(home, port, startNode(List.of(SECRET))));
     }
 
     @Test
@@ -170,8 +137,10 @@ class NginxIT {
             browser.download(home.resolve("downloads"), List.of("a.txt"));
 
             assertThat(home.resolve("downloads/a.txt")).hasContent("through nginx");
-            assertThat(browser.evaluate("document.head.innerHTML").getAsString())
-                    .doesNotContain("127.0.0.1");
+            assertThat(browser.evaluate(
+                                    "fetch('/v1/session', {headers: {'X-Kepler-Page': 'none'}}).then(answer => answer.text())")
+                            .getAsString())
+                    .isEqualTo("{\"auth\":\"keys\"}\n");
         }
     }
 

@@ -124,7 +124,7 @@ class PageFilesIT {
         }
         openWith().awaitText(".count", "1 000+ files").awaitElement("th.right button:disabled");
 
-        browser.press("/", "Tab", "Tab", "Tab", "Tab", "Tab").awaitText(":focus", "frame-00000");
+        browser.press("/", "Tab", "Tab", "Tab", "Tab", "Tab", "Tab").awaitText(":focus", "frame-00000");
         browser.press(Collections.nCopies(45, "ArrowDown").toArray(String[]::new))
                 .awaitText("button:focus", "frame-00045");
         browser.press("Enter")
@@ -181,7 +181,9 @@ class PageFilesIT {
                 .click("Choose all")
                 .click("Choose .")
                 .click("Delete");
-        browser.awaitText(".undo", "8 files deleted").devTools.call("Page.navigate", Map.of("url", "about:blank"));
+        browser.awaitText(".undo", "8 files will be deleted")
+                .devTools
+                .call("Page.navigate", Map.of("url", "about:blank"));
         awaitFiles(".=.");
     }
 
@@ -192,7 +194,10 @@ class PageFilesIT {
         browser.click("Delete").awaitText(".count", "2 files").audit("files-deleted");
         browser.click("Undo").awaitText("tbody", "undone");
 
-        browser.click("Choose gone").click("Choose rewritten").click("Delete").awaitText(".undo", "2 files deleted");
+        browser.click("Choose gone")
+                .click("Choose rewritten")
+                .click("Delete")
+                .awaitText(".undo", "2 files will be deleted");
         bucket.put("rewritten", "new".getBytes(UTF_8));
         awaitFiles("undone=undone", "gone=gone", "rewritten=new");
         browser.evaluate("probe.releaseTimers()");
@@ -205,10 +210,10 @@ class PageFilesIT {
     @Test
     void reusingADeletedNameLeavesUndoForTheOthers() throws Exception {
         openWith("a", "b").evaluate("probe.holdTimers(8000)");
-        browser.click("Choose a").click("Choose b").click("Delete").awaitText(".undo", "2 files deleted");
+        browser.click("Choose a").click("Choose b").click("Delete").awaitText(".undo", "2 files will be deleted");
         // The list of uploads moves Undo when it appears.
         browser.drop(local("a", "new")).awaitText(".uploads", "All uploads are done");
-        browser.awaitText(".undo", "1 file deleted").click("Undo");
+        browser.awaitText(".undo", "1 file will be deleted").click("Undo");
         awaitFiles("a=new", "b=b");
     }
 
@@ -375,6 +380,7 @@ class PageFilesIT {
         awaitFiles("log=first");
 
         browser.block("*part=*").click("Replace").awaitText("tbody", "log 20 MB");
+        assertThat(bucket.find("log").orElseThrow().sizeBytes()).isEqualTo(20_000_000);
     }
 
     /** The node stores the file at the first attempt, and the test replaces its answers. */
@@ -465,6 +471,7 @@ class PageFilesIT {
                 .fill("dialog input", "by-phone")
                 .press("Enter")
                 .awaitText(".crumbs", "by-phone");
+        assertThat(cluster.bucketInfo("by-phone").name()).isEqualTo("by-phone");
     }
 
     /** The test answers in place of twelve nodes with a file of 3 GB. */

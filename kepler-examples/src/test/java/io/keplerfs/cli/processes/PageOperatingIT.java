@@ -87,8 +87,7 @@ class PageOperatingIT {
 
     /** Loads the page anew, up to the sign-in. */
     private static Browser visit(String place) {
-        browser.viewport(1440, 900).theme("light").devTools.call("Page.navigate", Map.of("url", "about:blank"));
-        return browser.awaitGone("main").open(nodes.a().url() + "/#/" + place);
+        return browser.viewport(1440, 900).theme("light").openAnew(nodes.a().url() + "/#/" + place);
     }
 
     private static Bucket withVersions(String name) throws IOException {
@@ -145,11 +144,13 @@ class PageOperatingIT {
         browser.drop(Files.writeString(disk.resolve("plan.txt"), "mine"))
                 .awaitText("dialog", "the old version stays in the bucket")
                 .click("Skip");
+        assertThat(content(bucket, "plan.txt")).isEqualTo("4444");
         cluster.changeBucket("drafts", settings -> settings.withVersioning(Versioning.SUSPENDED));
         browser.clickOn(".versions li:nth-child(2) .quiet")
                 .awaitText("dialog", "permanently replaces")
                 .click("Restore")
                 .awaitText("pre", "55555");
+        assertThat(content(bucket, "plan.txt")).isEqualTo("55555");
     }
 
     @Test
@@ -186,7 +187,8 @@ class PageOperatingIT {
         assertThat(content(bucket, "rewritten")).isEqualTo("new");
         assertThat(content(bucket, "old/deep/2")).isEqualTo("last of old/deep/2");
 
-        browser.click("old, folder").click("deep, folder").awaitText(".empty", "No deleted file is kept here");
+        browser.evaluate("location.hash = '#/deleted/papers/old/deep/'");
+        browser.awaitText(".empty", "No deleted file is kept here");
         browser.click("Deleted files").awaitText("tbody", "2 18 B");
     }
 
@@ -226,6 +228,7 @@ class PageOperatingIT {
         check("bucket");
         browser.fill("[name=bytes]", " ").click("Save").awaitGone(".quota");
         browser.click("Try more again").awaitText(".uploads", "Safe on 1 disk");
+        assertThat(bucket.find("more").orElseThrow().sizeBytes()).isEqualTo(100_000);
         // The dialog grows when its form arrives, and that moves the button.
         browser.click("Bucket").awaitElement("[name=versioning]");
         browser.click("Count now").awaitText("dialog", "Files 2");
@@ -252,8 +255,9 @@ class PageOperatingIT {
         browser.evaluate("const [form] = probe.all('dialog form'); form.requestSubmit(); form.requestSubmit()");
         browser.click("Copy: Secret access key, for S3");
         check("keys-secret");
-        String secret = browser.evaluate("probe.all('[name=secret]')[0].value").getAsString();
+        String secret = browser.paste();
         String token = browser.evaluate("probe.all('[name=token]')[0].value").getAsString();
+        assertThat(token).endsWith("_" + secret);
         browser.click("I have copied it").awaitGone("dialog").awaitText("tbody", "shipper");
         assertThat(browser.evaluate("document.body.innerHTML + JSON.stringify([localStorage, sessionStorage])")
                         .getAsString())
@@ -334,16 +338,20 @@ class PageOperatingIT {
     @Test
     void theClusterViewSaysThatTheBackupIsBehindWhileItsTargetIsDown() throws Exception {
         put(cluster.createBucket("photos"), "moon", "craters");
+        cluster.createBucket("notes");
         Mirrors mirrors = ClusterAdmin.of(cluster).mirrors();
         mirrors.add("photos", "offsite", MirrorOptions.defaults());
 
-        visit("cluster").signIn(ROOT).awaitText("h1", "The backup of photos is behind");
+        visit("files/photos/").signIn(ROOT).awaitText(".trouble", "1");
+        browser.clickOn("[href='#/cluster']").awaitText("h1", "The backup of photos is behind");
+        assertThat(browser.awaitText(".unsaved", "notes").text(".unsaved")).doesNotContain("photos");
         browser.awaitText(".followers", "photos to offsite mirror retrying first pass not done")
                 .awaitText(".followers li p", "503");
         check("followers");
 
         mirrors.remove("photos", "offsite");
-        browser.awaitText("h1", "One node, one replica").awaitGone(".followers");
+        browser.awaitText("h1", "One node, one replica").awaitGone(".followers").awaitGone(".trouble");
+        browser.awaitText(".unsaved", "photos");
     }
 
     @Test

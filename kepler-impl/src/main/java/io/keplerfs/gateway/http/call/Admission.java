@@ -13,6 +13,7 @@ import io.keplerfs.access.Authenticator;
 import io.keplerfs.access.Caller;
 import io.keplerfs.access.SignedLink;
 import io.keplerfs.access.UploadLink;
+import io.keplerfs.admin.AccessKey;
 import io.keplerfs.admin.Right;
 import io.keplerfs.admin.Rights;
 import io.keplerfs.base.async.Futures;
@@ -265,6 +266,11 @@ public final class Admission {
                         + (right == Right.OPERATE ? "" : where)
                         + ". An operator can give it with 'kepler access change'")
                 .withField("right", right.word()));
+    }
+
+    /** Returns the stored key whose secret the request shows, even if it is disabled or has expired. */
+    public Optional<AccessKey> shownKey(Exchange exchange) {
+        return ShownKey.of(exchange.headers()).flatMap(key -> authenticator.storedKey(key.id(), key.credentials()));
     }
 
     private Problem unauthorized(Exchange exchange) {

@@ -1,6 +1,8 @@
 package io.keplerfs.gateway.http.call;
 
 import com.google.common.net.InetAddresses;
+import com.google.gson.JsonArray;
+import com.google.gson.JsonObject;
 import io.keplerfs.gateway.web.message.Problem;
 import io.keplerfs.gateway.web.message.RefusedRequestException;
 import io.keplerfs.gateway.web.message.Reply;
@@ -12,7 +14,7 @@ import io.netty.handler.codec.http.HttpMethod;
 import io.netty.handler.codec.http.HttpRequest;
 import io.netty.handler.codec.http.HttpResponseStatus;
 import java.util.Locale;
-import java.util.function.Predicate;
+import java.util.Optional;
 import java.util.stream.Stream;
 
 /**
@@ -20,9 +22,17 @@ import java.util.stream.Stream;
  *
  * <p>A browser sends requests for any page, from inside the network and with the passwords that it remembers. But it names the
  * page in headers that no page can change. Other clients send none of these headers.
+ *
+ * <p>The web console goes on through other members when its node fails, and may outlive their memory of that node. So it gets a
+ * pass for its origin, and shows it in {@code X-Kepler-Page}.
  */
 public final class BrowserGuard {
     private static final String RESOURCE_POLICY = "Cross-Origin-Resource-Policy";
+
+    private static final String PASS = "X-Kepler-Page";
+
+    /** Enough to find a living member. */
+    private static final int MAX_FALLBACKS = 8;
 
     /** The longest time for which Chromium keeps the answer to a preflight. */
     private static final int PREFLIGHT_SECONDS = 7200;
@@ -49,7 +59,7 @@ public final class BrowserGuard {
         boolean allowed = site.equals("same-origin")
                 || (origin == null
                         ? site.equals("none")
-                        : isSame(origin, access.scheme() + "://" + host) || isListed(origin));
+                        : isSame(origin, access.scheme() + "://" + host) || isAllowed(origin, request));
         if (!allowed) {
             throw new RefusedRequestException(new Problem(
                     HttpResponseStatus.FORBIDDEN,
@@ -74,28 +84,51 @@ public final class BrowserGuard {
                 || InetAddresses.isUriInetAddress(host);
     }
 
-    private boolean isListed(String origin) {
-        return Stream.concat(
-                        access.settings().origins().stream(),
-                        access.members().get().flatMap(this::origins))
-                .anyMatch(listed -> isSame(origin, listed));
+    /** A preflight only names the headers of the request, and no page can send that list itself. The pass is checked afterwards. */
+    private boolean isAllowed(String origin, HttpHeaders request) {
+        return access.settings().origins().stream().anyMatch(listed -> isSame(origin, listed))
+                || request.containsValue(HttpHeaderNames.ACCESS_CONTROL_REQUEST_HEADERS, PASS, true)
+                || isConsole(origin, request);
+    }
+
+    private boolean isConsole(String origin, HttpHeaders request) {
+        return access.members().get().flatMap(this::origins).anyMatch(member -> isSame(origin, member))
+                || (request.contains(PASS) && access.authenticator().isPagePass(request.get(PASS), origin));
+    }
+
+    private String pageOf(HttpHeaders request) {
+        return request.get(HttpHeaderNames.ORIGIN, access.scheme() + "://" + request.get(HttpHeaderNames.HOST, ""));
     }
 
     /**
-     * Origins of the other members, for a page that was loaded from this host. There are none if the host is not a member's
-     * address. Then a proxy is in between, and the addresses of the members may mean other machines to the browser.
+     * The source of a Content-Security-Policy that covers all members, also those that join later. It is empty unless the page is
+     * loaded from the address of a member. Otherwise a proxy is in between, and the addresses of the members may mean other
+     * machines to the browser.
      */
-    public Stream<String> fallbackOrigins(String host) {
-        String page = access.scheme() + "://" + host;
-        Predicate<NodeAddress> servedThePage = member -> origins(member).anyMatch(origin -> isSame(page, origin));
-        if (access.members().get().noneMatch(servedThePage)) {
-            return Stream.empty();
+    public String sourceOfMembers(HttpHeaders request) {
+        return isConsole(pageOf(request), request) ? access.scheme() + ":" : "";
+    }
+
+    /** The {@code pass} and the {@code fallbacks} of the web console, if a member has served it without a proxy. */
+    public Optional<JsonObject> describePage(HttpHeaders request) {
+        String page = pageOf(request);
+        if (!request.contains(PASS) || !isConsole(page, request)) {
+            return Optional.empty();
         }
-        return access.fallbacks()
+        JsonArray fallbacks = new JsonArray();
+        access.fallbacks()
                 .get()
-                .filter(member -> member.httpPort() != 0 && !servedThePage.test(member))
+                .filter(member -> member.httpPort() != 0 && origins(member).noneMatch(own -> isSame(page, own)))
                 .flatMap(member -> origins(member).limit(1))
-                .distinct();
+                .distinct()
+                .limit(MAX_FALLBACKS)
+                .forEach(fallbacks::add);
+        return access.authenticator().pagePasses(page).findFirst().map(pass -> {
+            JsonObject json = new JsonObject();
+            json.addProperty("pass", pass);
+            json.add("fallbacks", fallbacks);
+            return json;
+        });
     }
 
     private Stream<String> origins(NodeAddress member) {
@@ -138,9 +171,10 @@ public final class BrowserGuard {
             // A script is calling. An offer of basic authentication would open the browser's own password dialog.
             response.set(HttpHeaderNames.WWW_AUTHENTICATE, "Bearer");
         }
+        LinkVisit.addCharset(exchange, response);
         String origin = exchange.headers().get(HttpHeaderNames.ORIGIN);
         boolean anyPage = origin != null && exchange.isForLink();
-        if (origin != null && (anyPage || isListed(origin))) {
+        if (origin != null && (anyPage || isAllowed(origin, exchange.headers()))) {
             response.set(HttpHeaderNames.ACCESS_CONTROL_ALLOW_ORIGIN, anyPage ? "*" : origin)
                     .set(HttpHeaderNames.ACCESS_CONTROL_EXPOSE_HEADERS, "*");
         }

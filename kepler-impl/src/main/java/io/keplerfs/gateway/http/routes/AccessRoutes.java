@@ -1,8 +1,10 @@
 package io.keplerfs.gateway.http.routes;
 
+import com.google.gson.JsonElement;
 import com.google.gson.JsonObject;
 import io.keplerfs.KeplerException;
 import io.keplerfs.access.AccessJson;
+import io.keplerfs.access.ConditionalKeys;
 import io.keplerfs.access.StoredKey;
 import io.keplerfs.admin.AccessKey;
 import io.keplerfs.admin.AccessKeyOptions;
@@ -11,6 +13,7 @@ import io.keplerfs.admin.AccessKeys;
 import io.keplerfs.admin.ClusterAdmin;
 import io.keplerfs.admin.Right;
 import io.keplerfs.gateway.http.call.Admission;
+import io.keplerfs.gateway.http.call.BrowserGuard;
 import io.keplerfs.gateway.http.call.Exchange;
 import io.keplerfs.gateway.http.call.GatewayAccess;
 import io.keplerfs.gateway.http.call.GatewayContext;
@@ -38,11 +41,13 @@ final class AccessRoutes {
 
     private final GatewayAccess access;
     private final Admission admission;
+    private final BrowserGuard browsers;
 
     AccessRoutes(GatewayContext gateway) {
 
         this.access = gateway.options.access();
         this.admission = gateway.admission;
+        this.browsers = gateway.browsers;
     }
 
     private static AccessKeys keys(Exchange exchange) {
@@ -56,7 +61,12 @@ final class AccessRoutes {
         if (exchange.caller.hasKey()) {
             json.addProperty("id", exchange.caller.id());
             json.add("rights", AccessJson.of(exchange.caller.rights()));
+        } else {
+            admission
+                    .shownKey(exchange)
+                    .ifPresent(key -> json.addProperty("refused", key.disabled() ? "disabled" : "expired"));
         }
+        browsers.describePage(exchange.headers()).ifPresent(page -> json.add("page", page));
         exchange.answer(Reply.json(json));
     }
 
@@ -111,10 +121,21 @@ final class AccessRoutes {
     }
 
     void change(Exchange exchange, RequestTarget target, JsonObject body) {
-        AccessJson.allowOnly(body, "name", "rights", AccessJson.OFFLINE, "expiresAt", "disabled", "user");
+        JsonElement expected = body.remove("expected");
+        AccessKeyOptions changes = fieldsOf(body);
         exchange.then(
-                keys(exchange).changeAsync(target.key(), AccessJson.options(body)),
+                expected == null
+                        ? keys(exchange).changeAsync(target.key(), changes)
+                        : ((ConditionalKeys) keys(exchange)).changeAsync(target.key(), fieldsOf(expected), changes),
                 key -> answerWhenInEffect(exchange, Reply.json(audited(exchange, key))));
+    }
+
+    private static AccessKeyOptions fieldsOf(JsonElement json) {
+        if (!(json instanceof JsonObject fields)) {
+            throw new IllegalArgumentException("the field expected must be an object such as {\"disabled\":false}");
+        }
+        AccessJson.allowOnly(fields, "name", "rights", AccessJson.OFFLINE, "expiresAt", "disabled", "user");
+        return AccessJson.options(fields);
     }
 
     void remove(Exchange exchange, RequestTarget target) throws RefusedRequestException {

@@ -88,9 +88,8 @@ final class PageAssets {
                 .collect(Collectors.joining("\n"));
     }
 
-    /** @param fallbacks origins of other members, separated by spaces */
-    Asset document(String fallbacks) {
-        byte[] plain = document.replace("{fallbacks}", fallbacks).getBytes(UTF_8);
+    Asset document() {
+        byte[] plain = document.getBytes(UTF_8);
         return new Asset("text/html; charset=utf-8", plain, gzip(plain));
     }
 

@@ -12,16 +12,9 @@ import io.netty.handler.codec.http.HttpHeaderNames;
 import io.netty.handler.codec.http.HttpResponseStatus;
 import java.util.List;
 import java.util.regex.Pattern;
-import java.util.stream.Collectors;
 
 /** Serves the browser page and its assets. Other clients get a list of the routes. Thread-safe, and blocks only once, to load the assets. */
 final class PageRoutes {
-    /** Enough to find a living member, and few enough for a header. */
-    private static final int MAX_FALLBACKS = 8;
-
-    /** The origins that a policy can name. Its grammar has no IPv6 addresses. They need no escaping in HTML. */
-    private static final Pattern POLICY_ORIGIN = Pattern.compile("https?://[A-Za-z0-9.-]+:\\d+");
-
     /** Finds gzip in Accept-Encoding, unless its weight is 0. */
     private static final Pattern GZIP = Pattern.compile("(?i)\\bgzip(?! *; *q=0[.0]* *(,|$))");
 
@@ -44,17 +37,13 @@ final class PageRoutes {
     }
 
     private Reply document(Exchange exchange) {
-        String fallbacks = gateway.browsers
-                .fallbackOrigins(exchange.headers().get(HttpHeaderNames.HOST, ""))
-                .filter(POLICY_ORIGIN.asMatchPredicate())
-                .limit(MAX_FALLBACKS)
-                .collect(Collectors.joining(" "));
-        Reply reply = reply(exchange, PageAssets.INSTANCE.document(fallbacks));
+        String members = gateway.browsers.sourceOfMembers(exchange.headers());
+        Reply reply = reply(exchange, PageAssets.INSTANCE.document());
         reply.headers()
                 .set(HttpHeaderNames.CACHE_CONTROL, "no-cache")
                 .set(
                         HttpHeaderNames.CONTENT_SECURITY_POLICY,
-                        POLICY.formatted(PageAssets.INSTANCE.importMapHash(), fallbacks)
+                        POLICY.formatted(PageAssets.INSTANCE.importMapHash(), members)
                                 .strip());
         return reply;
     }

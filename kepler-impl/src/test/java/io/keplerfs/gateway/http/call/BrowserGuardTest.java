@@ -3,6 +3,7 @@ package io.keplerfs.gateway.http.call;
 import static io.keplerfs.gateway.http.RealGateways.ROOT;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.google.gson.JsonParser;
 import io.keplerfs.gateway.http.GatewayFixture.Answer;
 import io.keplerfs.gateway.http.RealGateways;
 import java.util.List;
@@ -38,6 +39,28 @@ class BrowserGuardTest {
             Answer own = cluster.send("GET", url, ROOT, "", "Host", "any.example", "Origin", "http://any.example");
             assertThat(own.status()).isEqualTo(200);
             assertThat(own.header("Cross-Origin-Resource-Policy")).isEqualTo("same-origin");
+        }
+    }
+
+    @Test
+    void thePassOfTheConsoleLetsNoOtherPageIn() throws Exception {
+        try (RealGateways cluster = new RealGateways(1, options -> options)) {
+            String foreign = "http://other.example";
+            String pass = JsonParser.parseString(cluster.call("GET", "/v1/session", "X-Kepler-Page", "none")
+                            .text())
+                    .getAsJsonObject()
+                    .getAsJsonObject("page")
+                    .get("pass")
+                    .getAsString();
+
+            for (String shown : List.of(pass, "none", "")) {
+                for (String path : List.of(FILE, "/v1/session")) {
+                    Answer answer = cluster.call("GET", path, "Origin", foreign, "X-Kepler-Page", shown);
+                    assertThat(answer.problem()).isEqualTo("foreign-page");
+                    assertThat(answer.headers().get("Access-Control-Allow-Origin"))
+                            .isNull();
+                }
+            }
         }
     }
 

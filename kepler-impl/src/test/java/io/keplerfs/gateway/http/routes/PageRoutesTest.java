@@ -48,11 +48,17 @@ class PageRoutesTest {
                 GatewayFixture http = new GatewayFixture()) {
             Request.Builder page = new Request.Builder().url(cluster.url(0)).header("Accept", "text/html");
 
-            assertThat(http.send(page).header("Content-Security-Policy"))
+            Request.Builder session =
+                    new Request.Builder().url(cluster.url(0) + "/v1/session").header("X-Kepler-Page", "none");
+
+            assertThat(http.send(page).header("Content-Security-Policy")).contains("connect-src 'self' http:;");
+            assertThat(http.send(session).text())
                     .contains(cluster.url(1), cluster.url(2))
                     .doesNotContain(cluster.url(0));
-            Answer throughProxy = http.send(page.header("Host", "files.example"));
-            assertThat(throughProxy.text() + throughProxy.headers()).doesNotContain("127.0.0.1");
+            for (Request.Builder request : List.of(page, session)) {
+                Answer throughProxy = http.send(request.header("Host", "files.example"));
+                assertThat(throughProxy.text() + throughProxy.headers()).doesNotContain("127.0.0.1", "http:", "pass");
+            }
         }
     }
 }

@@ -1,0 +1,59 @@
+package io.keplerfs.cli.processes;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import io.keplerfs.cli.daemon.FreePorts;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/** A running nginx with its files in one directory. */
+record Nginx(Process process) implements AutoCloseable {
+    static Nginx start(Path home, String servers) throws IOException {
+        String temporary = Stream.of("client_body", "proxy", "fastcgi", "uwsgi", "scgi")
+                .map(kind -> kind + "_temp_path " + home.resolve(kind) + ";")
+                .collect(Collectors.joining());
+        Path config = Files.writeString(
+                home.resolve("nginx.conf"),
+                "daemon off; master_process off; pid nginx.pid; error_log stderr; events {} http { access_log off; "
+                        + temporary + servers + "}");
+        Process nginx = new ProcessBuilder(ToolCheck.program("nginx"), "-p", home.toString(), "-c", config.toString())
+                .redirectErrorStream(true)
+                .redirectOutput(home.resolve("nginx.log").toFile())
+                .start();
+        await().atMost(Daemons.PATIENCE).until(() -> !nginx.isAlive() || Files.exists(home.resolve("nginx.pid")));
+        assertThat(nginx.isAlive())
+                .as(Files.readString(home.resolve("nginx.log")))
+                .isTrue();
+        return new Nginx(nginx);
+    }
+
+    /** Serves HTTPS with the configuration of the manual, and the certificate files.crt. Two of its three nodes are down. */
+    static Nginx asDocumented(Path home, int port, int node) throws IOException, InterruptedException {
+        List<String> openssl = new ArrayList<>(List.of(ToolCheck.program("openssl")));
+        openssl.addAll(List.of(
+                "req -x509 -newkey rsa:2048 -nodes -subj /CN=test -keyout files.key -out files.crt".split(" ")));
+        assertThat(new ProcessBuilder(openssl).directory(home.toFile()).start().waitFor())
+                .isZero();
+        return start(
+                home,
+                Files.readString(Path.of("../docs/operating/security.md"))
+                        .split("```nginx")[1]
+                        .split("```")[0]
+                        .replace("10.0.0.1:3000", "127.0.0.1:" + FreePorts.next())
+                        .replace("10.0.0.2:3000", "127.0.0.1:" + node)
+                        .replace("10.0.0.3:3000", "127.0.0.1:" + FreePorts.next())
+                        .replace("listen 443", "listen 127.0.0.1:" + port)
+                        .replace("/etc/nginx", home.toString()));
+    }
+
+    @Override
+    public void close() {
+        process.destroyForcibly().onExit().join();
+    }
+}
