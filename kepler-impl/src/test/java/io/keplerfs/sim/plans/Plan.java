@@ -53,7 +53,7 @@ public final class Plan {
     /** See {@code World.taskDelay}. It applies while callers run. */
     public Duration taskDelay = Duration.ZERO;
 
-    /** Whether some requests arrive again after more writes than the owners of their file keep on disk. */
+    /** Whether some requests arrive again after more writers than the ledger of their file holds, and on many new files. */
     public boolean repeatsOldWrites;
 
     /** Whether drained nodes run on until the faults have ended. No drawn plan has such a patient operator. */

@@ -148,7 +148,7 @@ class WorldTest {
     @Tag("recorded")
     void lateTasksAndLateDuplicatesLoseNothingAndRepeatNothing() {
         Set<String> events =
-                Set.of("late tasks", "duplicate after more than 64 writes", "retry after more than 64 writes");
+                Set.of("late tasks", "duplicate after more than 128 writes", "retry after more than 128 writes");
         RecordedSeeds.of(getClass(), "late-tasks").each(Seeds.count(3), events, MOST_SEEDS, seed -> {
             Plan plan = Plan.quiet(seed)
                     .seconds(1)

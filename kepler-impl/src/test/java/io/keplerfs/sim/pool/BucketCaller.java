@@ -99,6 +99,20 @@ final class BucketCaller extends Caller {
         send(Kind.PUT, file, newLine(), null);
     }
 
+    /** The same under the id that its node makes, whatever the caller would choose. */
+    void putUnderIdOfNode(int file) {
+        List<Integer> content = newLine();
+        record(Kind.PUT, file, call -> {
+            call.records = content;
+            acknowledged(call, bucket.put(key(file), pool.records.bytesOf(content)));
+        });
+    }
+
+    /** Writes the file unless it exists, without a read before. */
+    void create(int file) {
+        send(Kind.CONDITIONAL_PUT, file, newLine(), Seen.ABSENT);
+    }
+
     // Writes
 
     private void send(Kind kind, int file, List<Integer> content, @Nullable Seen base) {
@@ -158,6 +172,9 @@ final class BucketCaller extends Caller {
 
     /** Callers choose every other id: with the time of their node, without a time, or with one that is years ago. */
     private @Nullable VersionId drawId(Call call) {
+        if (connection.makesIds() && !call.kind.isFast()) {
+            return null;
+        }
         return switch (call.kind.isFast() ? 0 : world.random.nextInt(8)) {
             case 0, 1 -> connection.newId();
             case 2 -> new VersionId(new UUID(connection.random(), connection.random()));
@@ -198,8 +215,8 @@ final class BucketCaller extends Caller {
             Retries.Attempt<Boolean> attempt = retried -> {
                 boolean existed =
                         bucket.delete(key(file), retried.map(first::retryOf).orElse(first));
-                // L2 lets a repeated delete say that a missing file has existed, but not the opposite.
-                if (!kind.isFast() && (retried.isEmpty() || !existed)) {
+                // At level 6, a repeated delete can say that a missing file has existed, but not the opposite.
+                if (!kind.isFast() && (call.hasLedger || retried.isEmpty() || !existed)) {
                     call.seen = existed ? Seen.PRESENT : Seen.ABSENT;
                 }
                 return existed;

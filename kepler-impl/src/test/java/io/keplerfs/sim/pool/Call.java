@@ -94,6 +94,9 @@ final class Call {
     /** Whether one of its requests has failed, so that a move may have left its last step to others. */
     boolean isTroubled;
 
+    /** Whether its cluster kept the outcomes of writes when it began, which it does from format level 7. */
+    boolean hasLedger;
+
     /** Whether it has sent a write to its node. */
     boolean hasWritten;
 

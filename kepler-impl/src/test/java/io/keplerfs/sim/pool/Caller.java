@@ -111,7 +111,8 @@ abstract class Caller {
         }
         Trouble trouble = hasTroubles && (kind != Kind.READ || world.oneIn(4)) ? drawTrouble() : Trouble.NONE;
         boolean beginsAtEase = trouble == Trouble.NONE && isUnharmed(call);
-        connection.beginCall(trouble, () -> pair.calls.size() - call.number);
+        call.hasLedger = pool.plan.hasLedger(connection.node);
+        connection.beginCall(this, call, trouble);
         Outcome outcome = Outcome.DONE;
         try {
             body.run(call);

@@ -46,32 +46,19 @@ import org.jspecify.annotations.Nullable;
  * drawn. The process dies with its node, and then throws {@link Killed} at each request.
  */
 final class Connection extends VirtualEnvironment implements SimThreads.Carrier {
-    /** A node takes a write for new while its id is younger than a second. Half of the late repetitions come after that. */
-    static final Duration LATEST_REPETITION = Duration.ofSeconds(2);
+    /** At format level 6, a node takes a write for new while its id is younger than a second. This is safely longer. */
+    static final Duration NEW_FOR = Duration.ofSeconds(2);
 
     private static final Pattern READS = Pattern.compile("(find|head|snapshot|list|read|parts|changePage).*");
 
-    /** After 64 other writes, a restart lets a write happen again. Each call may be several writes. {@link Sequences} goes beyond them. */
-    private static final int MOST_CALLS_BETWEEN = 20;
-
     enum Trouble {
         NONE,
-        /** A proxy sends the writes twice: at once, after it has lost the answer, or late. */
+        /** A proxy sends the writes twice: at once, after it has lost the answer, or at any later time. */
         REPEATS,
         /** The thread is interrupted before the call, or between two of its requests. */
         INTERRUPT,
         /** The process dies before a request, or before its answer. */
         DEATH
-    }
-
-    /** A request whose write has succeeded. */
-    interface Repeatable {
-        /**
-         * Sends it through any node, and waits for the answer.
-         *
-         * @param asRetry whether it says that it is a retry, which the duplicate of a proxy does not
-         */
-        void sendAgain(boolean asRetry);
     }
 
     final WholeNode node;
@@ -85,7 +72,9 @@ final class Connection extends VirtualEnvironment implements SimThreads.Carrier 
     private final Duration distance;
     private Trouble trouble = Trouble.NONE;
     private int requestsBeforeTrouble;
-    private LongSupplier callsSince = () -> 0;
+    private int file;
+    /** Whether the present call sends only one write, and retries of that. */
+    private boolean isOneRequest;
     private boolean isDead;
     private boolean wasInterrupted;
     private boolean hasWritten;
@@ -93,7 +82,10 @@ final class Connection extends VirtualEnvironment implements SimThreads.Carrier 
     private boolean failsOver;
     private long longestDoubtNanos;
     private String story = "";
-    private @Nullable List<Repeatable> keptWrites;
+    private @Nullable Caller caller;
+    private @Nullable Request lastRequest;
+    private @Nullable Supplier<VersionId> ids;
+    private @Nullable List<Request> keptWrites;
     private @Nullable CompletableFuture<?> pathChange;
     private @Nullable CompletableFuture<?> lastAnswer;
 
@@ -114,9 +106,11 @@ final class Connection extends VirtualEnvironment implements SimThreads.Carrier 
         cluster = world.threads.carried(node.cluster(), this);
     }
 
-    /** @param callsSince counts the calls on the same files that begin after this one */
-    void beginCall(Trouble drawn, LongSupplier callsSince) {
-        this.callsSince = callsSince;
+    void beginCall(Caller by, Call call, Trouble drawn) {
+        caller = by;
+        file = call.file;
+        isOneRequest = call.way != Way.PATH && call.kind.isOneRequest();
+        lastRequest = null;
         trouble = drawn;
         requestsBeforeTrouble = world.oneIn(2) ? 0 : world.random.nextInt(world.oneIn(4) ? 16 : 6);
         hasWritten = false;
@@ -143,10 +137,16 @@ final class Connection extends VirtualEnvironment implements SimThreads.Carrier 
         failsOver = true;
     }
 
-    /** Returns a list that receives each further write that succeeds. */
-    List<Repeatable> keepWrites() {
+    /** Sends the further writes under these ids, as a remote client. Returns a list that receives those that may be repeated. */
+    List<Request> keepWrites(Supplier<VersionId> under) {
+        ids = under;
         keptWrites = new ArrayList<>();
         return keptWrites;
+    }
+
+    /** Whether it gives the writes their ids. */
+    boolean makesIds() {
+        return ids != null;
     }
 
     /** Returns whether the thread was interrupted. */
@@ -210,18 +210,9 @@ final class Connection extends VirtualEnvironment implements SimThreads.Carrier 
             interrupt();
         }
         hasWritten |= !READS.matcher(method.getName()).matches();
-        CompletableFuture<?> answer;
-        if (Interrupts.mustStop()) {
-            answer = interrupted((CompletableFuture<?>) method.invoke(target, arguments));
-        } else if (failsOver && target instanceof Bucket bucket) {
-            answer = repeat(bucket.name(), method, arguments, () -> 0);
-        } else if (keptWrites != null && target instanceof Bucket bucket) {
-            answer = sendAndKeep(bucket, method, arguments, keptWrites);
-        } else if (trouble == Trouble.REPEATS && target instanceof Bucket bucket) {
-            answer = sendTwice(bucket, method, arguments);
-        } else {
-            answer = world.call(node, any -> invoke(target, method, arguments));
-        }
+        CompletableFuture<?> answer = Interrupts.mustStop()
+                ? interrupted((CompletableFuture<?>) method.invoke(target, arguments))
+                : deliver(target, method, arguments);
         lastAnswer = answer;
         pathChange = method.getName().equals("changePathAsync") ? answer : null;
         requireAlive(dies);
@@ -266,136 +257,94 @@ final class Connection extends VirtualEnvironment implements SimThreads.Carrier 
         }
     }
 
-    private CompletableFuture<?> sendAndKeep(Bucket bucket, Method method, Object[] arguments, List<Repeatable> kept) {
-        VersionId id = identify(arguments).orElse(null);
-        CompletableFuture<?> answer = world.call(node, any -> invoke(bucket, method, arguments));
-        if (id != null && failureOf(answer) == null) {
-            Object[] ofRetry =
-                    Stream.of(arguments).map(any -> asRetryOf(id, any)).toArray();
-            kept.add(asRetry -> failureOf(repeat(bucket.name(), method, asRetry ? ofRetry : arguments, () -> 0)));
+    private CompletableFuture<?> sendAndKeep(Request request, List<Request> kept) {
+        CompletableFuture<?> answer = request.sendTo(node, false);
+        if (failureOf(answer) == null || (request.hasLedger && request.hasAnswer())) {
+            kept.add(request);
         }
         return answer;
     }
 
-    private static Object asRetryOf(VersionId id, Object argument) {
-        if (argument instanceof PutOptions options) {
-            return options.retryOf(id);
-        }
-        return argument instanceof DeleteOptions options ? options.retryOf(id) : argument;
-    }
-
-    /** A write whose condition has failed is not repeated, unless a node has declined it. Its second arrival could rightly succeed alone. */
-    private CompletableFuture<?> sendTwice(Bucket bucket, Method method, Object[] arguments) {
-        VersionId id = identify(arguments).orElse(null);
-        CompletableFuture<?> first = world.call(node, any -> invoke(bucket, method, arguments));
-        if (id == null) {
-            return first;
-        } else if (Stream.of(arguments).anyMatch(Connection::isFast)) {
-            return failureOf(first) == null ? sendFastAgain(bucket, method, arguments, id) : first;
-        }
-        boolean isPlain = !method.getName().equals("changePathAsync")
-                && Stream.of(arguments).anyMatch(any -> any instanceof PutOptions options && isPlain(options));
-        boolean isAtOnce = isPlain && world.oneIn(3);
-        boolean isDeclined =
-                method.getName().equals("changePathAsync") && failureOf(first) instanceof PreconditionFailedException;
-        if (!isAtOnce && !isDeclined && failureOf(first) != null) {
+    /** The caller gets the answer to either copy. */
+    private CompletableFuture<?> sendTwice(Request request, Caller sender) {
+        CompletableFuture<?> first = request.sendTo(node, false);
+        boolean isAtOnce = (request.hasLedger || (request.isPlain() && !request.isFast())) && world.oneIn(3);
+        if (!isAtOnce && !mayRepeat(request, failureOf(first))) {
             return first;
         }
-        world.count("repeated request");
-        LongSupplier calls = callsSince;
-        if (isDeclined || (!isAtOnce && world.oneIn(2))) {
-            story += " (" + method.getName() + " is repeated late)";
-            // L12 lets the copy of a declined request pass within a second at a node that was out of reach.
-            Duration earliest =
-                    Duration.ofMillis(isDeclined && !isCalm.getAsBoolean() ? LATEST_REPETITION.toMillis() : 0);
-            world.loop.after(
-                    earliest.plus(world.upTo(LATEST_REPETITION.toMillis())),
-                    () -> repeat(bucket.name(), method, arguments, calls));
-            return first;
+        world.count(request.isFast() ? "repeated fast write" : "repeated request");
+        boolean isDeclined = !isAtOnce && !request.hasLedger && failureOf(first) != null;
+        boolean staysHere = request.isFast() && !request.hasLedger;
+        if (isDeclined || (!isAtOnce && !staysHere && !world.oneIn(3))) {
+            story += " (" + request.name() + " is repeated late)";
+            // At level 6, only the nodes that were in reach know that a new request was declined.
+            sender.pool.proxy.sendLater(request, isDeclined && !isCalm.getAsBoolean() ? NEW_FOR : Duration.ZERO);
+            return request.hasAnswer() ? first : lostAnswer(request);
         }
-        story += " (" + method.getName() + (isAtOnce ? " is sent twice at once)" : " is repeated)");
+        story += " (" + request.name() + (isAtOnce ? " is sent twice at once)" : " is repeated)");
         world.threads.sleep(world.upTo(isAtOnce ? 4 : 100));
-        CompletableFuture<?> second = repeat(bucket.name(), method, arguments, calls);
+        CompletableFuture<?> second = staysHere ? request.sendTo(node, false) : sender.pool.proxy.send(request, false);
         failureOf(CompletableFuture.allOf(first, second));
-        if (isUnclear(failureOf(first)) || isUnclear(failureOf(second))) {
-            // A proxy whose one request fails cannot say that nothing has changed.
-            return failedFuture(new IndeterminateException("the proxy has lost the answer", id));
+        if (request.hasLedger && !request.isFast()) {
+            return Request.isDefinite(failureOf(second)) ? second : request.hasAnswer() ? first : lostAnswer(request);
+        } else if (isUnclear(failureOf(first)) || isUnclear(failureOf(second))) {
+            return lostAnswer(request);
         }
-        CompletableFuture<?> answer = first.isCompletedExceptionally() ? second : first;
-        CompletableFuture<?> repeated = answer == first ? second : first;
-        // L2 lets a repeated delete find a missing file, and one of two simultaneous copies miss its source.
-        boolean foundNoFile = !answer.isCompletedExceptionally() && Boolean.FALSE.equals(answer.join());
-        return foundNoFile || (isAtOnce && failureOf(repeated) instanceof NotFoundException) ? answer : repeated;
+        return first.isCompletedExceptionally() ? second : first;
     }
 
-    /** L30 lets a fast write happen again if it is repeated through another node. */
-    private CompletableFuture<?> sendFastAgain(Bucket bucket, Method method, Object[] arguments, VersionId id) {
-        world.threads.sleep(world.upTo(100));
-        requireAlive(false);
-        world.count("repeated fast write");
-        story += " (" + method.getName() + " is repeated)";
-        CompletableFuture<?> second = world.call(node, any -> invoke(bucket, method, arguments));
-        return failureOf(second) == null
-                ? second
-                : failedFuture(new IndeterminateException("the proxy has lost the answer", id));
+    /**
+     * At level 6 no owner stores a refusal, so a copy could rightly succeed alone. A request without an answer can run at any later time,
+     * which the model allows only if it is the whole call.
+     */
+    private boolean mayRepeat(Request request, @Nullable Throwable failure) {
+        if (!request.hasLedger) {
+            return failure == null || (request.changesPath() && failure instanceof PreconditionFailedException);
+        }
+        return request.hasAnswer() || (isOneRequest && !request.isFast());
     }
 
-    private static boolean isFast(Object argument) {
-        return (argument instanceof PutOptions put && put.durability() == Durability.FAST)
-                || (argument instanceof DeleteOptions delete && delete.durability() == Durability.FAST);
+    /** A proxy that has sent a request twice cannot say that nothing has changed. */
+    private static CompletableFuture<?> lostAnswer(Request request) {
+        return failedFuture(new IndeterminateException("the proxy has lost the answer", request.id));
     }
 
-    private CompletableFuture<?> repeat(String bucket, Method method, Object[] arguments, LongSupplier calls) {
+    /** A retry of the last request is compared with its other answers. Any other one is an embedded call of the next node. */
+    private CompletableFuture<?> failOver(Bucket bucket, Method method, Object[] arguments) {
         List<WholeNode> nodes = peers.get();
-        CompletableFuture<Object> dropped = failedFuture(new UnavailableException("the proxy has given up"));
-        return nodes.isEmpty()
-                ? dropped
-                : world.call(
-                        world.anyOf(nodes),
-                        other -> calls.getAsLong() > MOST_CALLS_BETWEEN
-                                ? dropped
-                                : invoke(other.bucket(bucket), method, arguments));
+        if (nodes.isEmpty()) {
+            return failedFuture(new UnavailableException("no node runs"));
+        } else if (lastRequest != null && Request.idIn(arguments).equals(Optional.of(lastRequest.id))) {
+            return lastRequest.sendTo(world.anyOf(nodes), true);
+        }
+        return world.call(world.anyOf(nodes), other -> Request.invoke(other.bucket(bucket.name()), method, arguments));
     }
 
-    /** Gives a write an id, as a remote client does before it sends it. Empty for any other request. */
-    private Optional<VersionId> identify(Object[] arguments) {
-        for (int at = 0; at < arguments.length; at++) {
-            if (arguments[at] instanceof PutOptions options) {
-                PutOptions named = options.version().isPresent() ? options : options.withVersion(newId());
-                arguments[at] = named;
-                return named.version();
-            } else if (arguments[at] instanceof DeleteOptions options) {
-                DeleteOptions named = options.version().isPresent() ? options : options.withVersion(newId());
-                arguments[at] = named;
-                return named.version();
-            }
+    private CompletableFuture<?> deliver(Object target, Method method, Object[] arguments) {
+        Caller sender = caller;
+        if (failsOver && target instanceof Bucket bucket) {
+            return failOver(bucket, method, arguments);
         }
-        return Optional.empty();
+        Request request = sender == null || (keptWrites == null && trouble != Trouble.REPEATS)
+                ? null
+                : Request.of(sender, file, target, method, arguments, ids == null ? () -> slotOf(sender) : ids)
+                        .orElse(null);
+        if (sender == null || request == null) {
+            return world.call(node, any -> Request.invoke(target, method, arguments));
+        }
+        lastRequest = request;
+        if (keptWrites != null) {
+            return sendAndKeep(request, keptWrites);
+        }
+        CompletableFuture<?> answer = sendTwice(request, sender);
+        if (!request.isFast()) {
+            sender.pool.slots.ended(request.id, failureOf(answer));
+        }
+        return answer;
     }
 
-    private static boolean isPlain(PutOptions options) {
-        return options.ifMatch().isEmpty()
-                && options.ifNotTag().isEmpty()
-                && options.fencingToken().isEmpty()
-                && !options.onlyIfAbsent()
-                && !options.onlyIfPresent();
-    }
-
-    /** Each arrival of a request reads its body from the start. */
-    @SuppressWarnings("unchecked") // Any future is one of objects for its readers.
-    private static CompletableFuture<Object> invoke(Object target, Method method, Object[] arguments) {
-        Object[] own = arguments.clone();
-        for (int at = 0; at < own.length; at++) {
-            if (own[at] instanceof ByteArrayInputStream body) {
-                body.reset();
-                own[at] = new ByteArrayInputStream(body.readAllBytes());
-            }
-        }
-        try {
-            return (CompletableFuture<Object>) Objects.requireNonNull(method.invoke(target, own));
-        } catch (ReflectiveOperationException failure) {
-            return failedFuture(Objects.requireNonNullElse(failure.getCause(), failure));
-        }
+    private VersionId slotOf(Caller sender) {
+        return sender.pool.slots.take(node.clusterMillis(), this::random);
     }
 
     private @Nullable Throwable failureOf(CompletableFuture<?> call) {

@@ -40,6 +40,9 @@ final class FilePair {
     /** The versions that were found as a conflict or in the history. */
     final Set<VersionId> kept = new HashSet<>();
 
+    /** Describes each definite answer to a request that was not its first one. */
+    final List<String> otherAnswers = new ArrayList<>();
+
     /** Whether a change has run while its cluster joined another one, so that its writers need not have seen each other. */
     boolean hasRivals;
 

@@ -186,6 +186,9 @@ final class Inspection {
 
     private void checkOrder(FilePair pair) {
         FileModel.violation(pair, pool.records).ifPresent(world::violation);
+        if (!pair.otherAnswers.isEmpty() && !pair.isDestroyed(plan)) {
+            world.violation("a request has two answers: " + pair + " " + pair.otherAnswers.get(0) + pair.history());
+        }
     }
 
     private void checkEvents(Watcher watcher, Map<FilePair, List<Seen>> last) {

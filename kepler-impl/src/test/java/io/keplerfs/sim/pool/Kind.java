@@ -42,6 +42,11 @@ public enum Kind {
         return this == APPEND || this == CONDITIONAL_APPEND;
     }
 
+    /** Whether a {@code Bucket} makes it in one request. */
+    boolean isOneRequest() {
+        return appends() || List.of(PUT, CONDITIONAL_PUT, FENCED_PUT, DELETE, COPY, JOIN).contains(this);
+    }
+
     /** Whether the new content is built on the old one. */
     boolean edits() {
         return appends() || this == PATCH || this == TRUNCATE;

@@ -1,4 +1,5 @@
 package io.keplerfs.sim.pool;
+import io.keplerfs.base.ids.IdSlots;
 
 import com.google.common.base.Throwables;
 import io.keplerfs.InvalidRequestException;
@@ -51,6 +52,8 @@ public final class Pool {
     private static final Duration APPENDER_DISTANCE = Duration.ofMillis(150);
     /** An append fits between any two requests of a slow caller. */
     private static final Duration SLOW_DISTANCE = Duration.ofMillis(400);
+    /** The longest time between two sequences on new files. */
+    private static final Duration NEW_FILES_APART = Duration.ofSeconds(4);
     /** No caller waits longer for the others of its meeting. */
     private static final Duration LATEST_ARRIVAL = Duration.ofSeconds(3);
 
@@ -58,6 +61,9 @@ public final class Pool {
     final Surroundings plan;
     final Records records;
     final List<FilePair> pairs = new ArrayList<>();
+    final RepeatingProxy proxy;
+    /** The remote callers share them, like the threads of one client. */
+    final IdSlots slots = new IdSlots();
 
     /** The buckets of each cluster that have the directory of the pool. */
     private final Map<UUID, List<String>> buckets = new LinkedHashMap<>();
@@ -78,6 +84,7 @@ public final class Pool {
         this.world = world;
         this.plan = plan;
         records = new Records(world);
+        proxy = new RepeatingProxy(this);
     }
 
     /** Creates the directories, and starts the watcher and the restless appender. It lets time pass. */
@@ -101,6 +108,16 @@ public final class Pool {
         if (plan.repeatsOldWrites()) {
             startCaller(() -> {
                 new Sequences(this, newPair(home, BUCKET)).repeatOldWrites();
+                return true;
+            });
+            startCaller(() -> {
+                while (!plan.isOver()) {
+                    world.threads.sleep(world.upTo(NEW_FILES_APART.toMillis()));
+                    startCaller(() -> {
+                        new Sequences(this, newPair(home, BUCKET)).repeatFirstWrites();
+                        return true;
+                    });
+                }
                 return true;
             });
         }
@@ -310,7 +327,7 @@ public final class Pool {
         world.require(this::isIdle, ENDS_WITHIN, "a call is never answered");
         startSequences(home);
         world.require(this::isIdle, ENDS_WITHIN, "a call is never answered");
-        world.pass(Connection.LATEST_REPETITION);
+        proxy.flush();
         new Inspection(this, home).judge(Objects.requireNonNull(watcher));
     }
 
@@ -373,7 +390,7 @@ public final class Pool {
         return new Connection(world, node, () -> plan.nodesOf(home), this::isHealthy, distance);
     }
 
-    private CompletableFuture<?> startCaller(SimThreads.Work<?> work) {
+    CompletableFuture<?> startCaller(SimThreads.Work<?> work) {
         callers++;
         return start(work).whenComplete((ended, failure) -> callers--);
     }

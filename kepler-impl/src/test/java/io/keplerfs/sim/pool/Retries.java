@@ -66,7 +66,11 @@ final class Retries {
     private <T> T afterLostAnswer(Attempt<T> attempt, VersionId id, T first) throws IOException {
         caller.pool.plan.acknowledged(call.through);
         try {
-            return repeat(attempt, id);
+            T second = repeat(attempt, id);
+            if (call.hasLedger && !Request.outcomeIn(first).equals(Request.outcomeIn(second))) {
+                caller.pair.otherAnswers.add("#" + call.number + " got " + first + ", and its retry " + second);
+            }
+            return second;
         } catch (IndeterminateException unknown) {
             return first;
         } catch (PreconditionFailedException | NotFoundException refused) {
@@ -91,9 +95,8 @@ final class Retries {
                     break;
                 }
             } catch (KeplerException refused) {
-                // L2 lets one of two requests that run at the same time miss its source.
-                boolean mayStillSucceed =
-                        overlaps && WITH_SOURCE.contains(call.kind) && refused instanceof NotFoundException;
+                // At level 6, one of two requests that run at the same time can miss its source.
+                boolean mayStillSucceed = !call.hasLedger && overlaps && WITH_SOURCE.contains(call.kind) && refused instanceof NotFoundException;
                 if (!mayStillSucceed && !caller.pair.isDestroyed(caller.pool.plan) && !caller.hasEnded()) {
                     throw refused;
                 }

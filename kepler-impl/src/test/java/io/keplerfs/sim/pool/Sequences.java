@@ -1,8 +1,15 @@
 package io.keplerfs.sim.pool;
+import org.jspecify.annotations.Nullable;
+import java.util.function.Supplier;
+import java.util.concurrent.CompletableFuture;
+import java.util.UUID;
+import java.util.Iterator;
+import io.keplerfs.sim.whole.WholeNode;
+import io.keplerfs.base.ids.SlotId;
 
 import io.keplerfs.UnavailableException;
 import io.keplerfs.sim.pool.Call.Seen;
-import io.keplerfs.sim.pool.Connection.Repeatable;
+
 import io.keplerfs.sim.whole.World;
 import io.keplerfs.values.VersionId;
 import java.io.IOException;
@@ -15,8 +22,11 @@ import java.util.stream.Stream;
 
 /** Makes the calls in a row that random meetings rarely make. {@link FileModel} judges them like all others. Its methods block. */
 final class Sequences {
-    /** The owners of a file keep so many of its writes on disk. */
-    private static final int REMEMBERED_WRITES = 64;
+    /** The ledger of a file has so many entries for slots, and as many for other ids. */
+    private static final int REMEMBERED_WRITES = 128;
+
+    /** How far the clock of a client is ahead. */
+    private static final List<Long> SKEWS_MILLIS = List.of(0L, 0L, 25_000L, -3_000L);
 
     private static final int FAST_WRITES = 8;
     private static final int OLD_WRITES = 4;
@@ -41,6 +51,9 @@ final class Sequences {
     private final World world;
     private final FilePair pair;
 
+    /** The node of the latest caller, which tells the time for its ids. */
+    private @Nullable WholeNode entrance;
+
     Sequences(Pool pool, FilePair pair) {
         this.pool = pool;
         this.world = pool.world;
@@ -64,43 +77,104 @@ final class Sequences {
         }
     }
 
-    /**
-     * Sends some writes again after the owners have dropped them from their rows. Among faults they are retries, because an owner
-     * recognizes so late a duplicate only until it restarts.
-     */
+    /** Sends some writes of one client again, after many other clients have pushed them out of the ledger, or one has written as often. */
     void repeatOldWrites() throws IOException {
-        List<Repeatable> old = new ArrayList<>();
+        boolean hasSlots = !world.oneIn(3);
+        Supplier<VersionId> ids = hasSlots ? ofOneSlot() : () -> withoutSlot(skewedMillis());
+        List<Request> old = new ArrayList<>();
         for (int left = OLD_WRITES; left > 0; left--) {
-            old.addAll(writeAndKeep(draw(WITH_ID)));
+            old.addAll(writeAndKeep(draw(WITH_ID), ids));
         }
-        String age = writeMany() > REMEMBERED_WRITES ? "after more than 64 writes" : "after up to 64 writes";
-        for (Repeatable write : old) {
-            boolean asRetry = !pool.isHealthy() || world.oneIn(3);
-            world.count((asRetry ? "retry " : "duplicate ") + age);
-            write.sendAgain(asRetry);
+        Supplier<VersionId> others = () -> hasSlots ? SlotId.first(world.random.nextLong()).at(nowMillis()) : withoutSlot(nowMillis());
+        long written = writeMany(world.oneIn(4) ? Optional.empty() : Optional.of(others));
+        sendAgain(old, written > REMEMBERED_WRITES ? "after more than 128 writes" : "after up to 128 writes");
+    }
+
+    /**
+     * Sends the first writes of a file again, after puts under ids of nodes. An owner that has missed the former accepts such a put as the
+     * first value of the file, which must not hide what the others have.
+     */
+    void repeatFirstWrites() throws IOException {
+        Supplier<VersionId> ids = () -> SlotId.first(world.random.nextLong()).at(nowMillis());
+        List<Request> old = new ArrayList<>(writeAndKeep(draw(WITH_ID), ids));
+        if (pool.has(Kind.CONDITIONAL_PUT) && world.oneIn(3)) {
+            BucketCaller creator = newCaller();
+            List<Request> refused = creator.connection.keepWrites(ids);
+            creator.create(0);
+            old.addAll(refused);
+        }
+        List<CompletableFuture<?>> puts = new ArrayList<>();
+        for (int left = world.random.nextInt(1, 4); left > 0; left--) {
+            BucketCaller writer = newCaller();
+            puts.add(pool.startCaller(() -> {
+                writer.putUnderIdOfNode(0);
+                return true;
+            }));
+        }
+        world.threads.await(CompletableFuture.allOf(puts.toArray(CompletableFuture<?>[]::new)));
+        if (world.oneIn(3)) {
+            newCaller().change(Kind.DELETE, 0);
+        }
+        sendAgain(old, "on a new file");
+    }
+
+    private void sendAgain(List<Request> old, String when) throws UnavailableException {
+        for (Request write : old) {
+            if (!write.hasLedger) {
+                world.threads.sleep(Connection.NEW_FOR);
+            }
+            boolean asRetry = world.oneIn(3);
+            world.count((asRetry ? "retry " : "duplicate ") + when);
+            world.threads.await(pool.proxy.send(write, asRetry));
             awaitFastWrites();
             newCaller().read(0);
         }
     }
 
-    /** L30 lets a fast write happen again if it has never been current, or if its id has no time. Those of the pool have one. */
-    private List<Repeatable> writeAndKeep(Kind kind) throws IOException {
-        BucketCaller caller = newCaller();
-        List<Repeatable> kept = caller.connection.keepWrites();
-        caller.change(kind, 0);
-        VersionId written = pair.calls.get(pair.calls.size() - 1).version;
-        Optional<VersionId> current = caller.read(0).map(Seen::version);
-        return !kind.isFast() || current.filter(id -> id.equals(written)).isPresent() ? kept : List.of();
+    /** The ids of a client whose clock jumps. */
+    private Supplier<VersionId> ofOneSlot() {
+        Iterator<SlotId> slot = Stream.iterate(SlotId.first(world.random.nextLong()), last -> last.next().orElseThrow()).iterator();
+        return () -> slot.next().at(skewedMillis());
     }
 
-    /** Returns how many writes have succeeded. Several in a row go through one node, which then uses its cached promise. */
-    private long writeMany() throws UnavailableException {
+    private VersionId withoutSlot(long millis) {
+        long bits = world.random.nextLong() >>> 16;
+        return world.oneIn(3) ? new VersionId(new UUID(1, bits)) : VersionId.notBefore(millis, bits);
+    }
+
+    private long skewedMillis() {
+        return nowMillis() + (pool.plan.hasLedger(Objects.requireNonNull(entrance)) ? world.anyOf(SKEWS_MILLIS) : 0);
+    }
+
+    private long nowMillis() {
+        return Objects.requireNonNull(entrance).clusterMillis();
+    }
+
+    /** At level 6, a fast write can happen again if it has never been current. */
+    private List<Request> writeAndKeep(Kind kind, Supplier<VersionId> ids) throws IOException {
+        BucketCaller caller = newCaller();
+        List<Request> kept = caller.connection.keepWrites(ids);
+        caller.change(kind, 0);
+        Call write = pair.calls.get(pair.calls.size() - 1);
+        boolean mayRepeat = !kind.isFast()
+                || write.hasLedger
+                || caller.read(0).map(Seen::version).filter(id -> id.equals(write.version)).isPresent();
+        return mayRepeat ? kept : List.of();
+    }
+
+    /**
+     * Returns how many writes have succeeded. Several in a row go through one node, which then uses its cached promise.
+     *
+     * @param ids empty for embedded calls
+     */
+    private long writeMany(Optional<Supplier<VersionId>> ids) throws UnavailableException {
         int before = pair.calls.size();
         boolean appends = pool.has(Kind.APPEND) && !world.oneIn(3);
         BucketCaller caller = newCaller();
-        for (int left = REMEMBERED_WRITES + world.random.nextInt(1, 24); left > 0 && goesOn(); left--) {
-            pause(REMEMBERED_WRITES);
+        for (int left = REMEMBERED_WRITES + world.random.nextInt(1, 16); left > 0 && goesOn(); left--) {
+            pause(2 * REMEMBERED_WRITES);
             caller = caller.connection.isDead() || world.oneIn(16) ? newCaller() : caller;
+            ids.ifPresent(caller.connection::keepWrites);
             if (appends) {
                 caller.appendLine(0);
             } else {
@@ -138,6 +212,8 @@ final class Sequences {
     }
 
     private BucketCaller newCaller() throws UnavailableException {
-        return new BucketCaller(pool, pair, Way.BUCKET, pool.connect(pair.home, Duration.ZERO));
+        Connection connection = pool.connect(pair.home, Duration.ZERO);
+        entrance = connection.node;
+        return new BucketCaller(pool, pair, Way.BUCKET, connection);
     }
 }

@@ -26,9 +26,19 @@ public interface Surroundings {
         return false;
     }
 
-    /** Whether some requests arrive again after more writes than the owners of their file keep on disk. */
+    /** Whether some requests arrive again after more writers than the ledger of their file holds, and on many new files. */
     default boolean repeatsOldWrites() {
         return false;
+    }
+
+    /** Whether this node serves at a format level whose values keep the outcomes of writes, and takes the requests of a gateway. */
+    default boolean hasLedger(WholeNode node) {
+        return false;
+    }
+
+    /** The running nodes of the cluster to which this node belongs now. */
+    default List<WholeNode> nodesBeside(WholeNode node) {
+        return List.of(node);
     }
 
     /** If the plan has appends, one of so many meetings is a crowd of appenders on one log. */

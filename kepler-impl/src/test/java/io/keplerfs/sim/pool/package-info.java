@@ -5,7 +5,9 @@
  * Pool               the files, and the meetings of callers on them. Its Surroundings are the plan
  *     Caller         makes each Kind of change through a Bucket, a Tenant wrapper or a Path, and records a Call
  *     Connection     carries the requests of a caller, which are slow, arrive twice, or end with an interrupt or a death
- *     Sequences      the calls in a row that random meetings rarely make
+ *     Request            one write of a remote client, whose definite answers must all be the same
+ *     RepeatingProxy     sends copies of requests through any node, at any later time
+ *     Sequences          the calls in a row that random meetings rarely make
  *     Watcher        follows the directory of the files with a WatchService
  *     FilePair       two names between which files move, with all their calls
  *     Records        the contents, whose bytes tell which changes they contain
@@ -21,6 +23,8 @@
  *       is a conflict or its node has replaced it. Kept and held versions exist in the end. A write through a
  *       {@code Path} returns no version id, so the check cannot tell whether a removal took its version. Each removal
  *       therefore excuses one such missing version of that file
+ *   <li>A request runs once: A copy of any write may arrive at any later time, through any node, also after a merge or the rise
+ *       to level 7. The one order has no place for a second run, and each definite answer is that of the first attempt
  *   <li>Every call ends: In the healthy cluster, no call outlasts the default timeout. None is unavailable, and none
  *       times out with an unknown outcome unless the test has disturbed it. The exceptions are a lost disk, a fault
  *       that has just ended, and damage to a replica that the call may need. A listing or a {@code Path} call may need
@@ -40,7 +44,8 @@
  *       value is on no disk (docs/guarantees.md#two-disks-lost), or if it changed during a merge (docs/guarantees.md#suspending-events)
  *   <li>A call may fail in an outage (docs/guarantees.md#two-owners-down), or if it needs a replica that repair cannot use (L5)
  *   <li>A fast write may lose, and become a conflict (docs/guarantees.md#fast-writes)
- *   <li>A late duplicate may happen again (L1, L12, L30), and the second answer may differ (L2)
+ *   <li>Before the rise to format level 7, a second answer may differ, and the copy of a refused request or a fast write may run
+ *       (docs/guarantees.md#retries)
  * </ul>
  *
  * <p>It also checks that no keystream is used twice, and that no existing file loses the references to its chunks.

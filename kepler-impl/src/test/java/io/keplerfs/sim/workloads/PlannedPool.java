@@ -1,4 +1,5 @@
 package io.keplerfs.sim.workloads;
+import io.keplerfs.base.wire.FormatLevel;
 
 import io.keplerfs.BucketSettings;
 import io.keplerfs.BucketSettings.Versioning;
@@ -129,6 +130,17 @@ public final class PlannedPool implements Surroundings {
     @Override
     public boolean repeatsOldWrites() {
         return run.plan.repeatsOldWrites;
+    }
+
+    @Override
+    public boolean hasLedger(WholeNode node) {
+        return node.isServing() && node.level().has(FormatLevel.SEVEN);
+    }
+
+    @Override
+    public List<WholeNode> nodesBeside(WholeNode node) {
+        return world.running(other -> Simulation.clusterOf(other).isPresent()
+                && Simulation.clusterOf(other).equals(Simulation.clusterOf(node)));
     }
 
     @Override

@@ -1,0 +1,67 @@
+package io.keplerfs.sim.pool;
+
+import static java.util.concurrent.CompletableFuture.failedFuture;
+
+import io.keplerfs.UnavailableException;
+import io.keplerfs.sim.whole.WholeNode;
+import io.keplerfs.sim.whole.World;
+import java.time.Duration;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+
+/** Sends copies of requests through any node: soon, among later faults and orders, or when all other calls have ended. */
+final class RepeatingProxy {
+    /** The longest delays of a copy. No run lasts for the last one. */
+    private static final List<Long> DELAYS_MILLIS = List.of(2_000L, 2_000L, 20_000L, 60_000L, 100_000_000L);
+
+    private final Pool pool;
+    private final World world;
+    private final Set<Request> held = new LinkedHashSet<>();
+    private int running;
+
+    RepeatingProxy(Pool pool) {
+        this.pool = pool;
+        this.world = pool.world;
+    }
+
+    void sendLater(Request request, Duration earliest) {
+        held.add(request);
+        world.loop.after(earliest.plus(world.upTo(world.anyOf(DELAYS_MILLIS))), () -> release(request));
+    }
+
+    private void release(Request request) {
+        if (held.remove(request)) {
+            world.count("late copy");
+            send(request, false);
+        }
+    }
+
+    /** Sends all that it still holds, and waits for the answers. It lets time pass. */
+    void flush() {
+        world.pass(Connection.NEW_FOR);
+        List.copyOf(held).forEach(this::release);
+        world.require(() -> running == 0, Duration.ofMinutes(10), "a copy is never answered");
+    }
+
+    /** After a merge, the nodes of the other cluster get it too. */
+    CompletableFuture<?> send(Request request, boolean asRetry) {
+        FilePair pair = request.pair;
+        boolean hasMerged = !pool.plan.clusters().contains(pair.home);
+        List<WholeNode> nodes = hasMerged ? pool.plan.nodesBeside(request.origin) : pool.plan.nodesOf(pair.home);
+        if (nodes.isEmpty() || (hasMerged && !request.hasLedger)) {
+            return failedFuture(new UnavailableException("the proxy has given up"));
+        } else if (hasMerged) {
+            world.count("copy after a merge");
+            // It may run for the first time, like any other write during a merge.
+            pair.hasRivals |= !request.hasAnswer();
+        }
+        WholeNode node = world.anyOf(nodes);
+        if (!request.hasLedger && pool.plan.hasLedger(node)) {
+            world.count("copy after the rise");
+        }
+        running++;
+        return request.sendTo(node, asRetry).whenComplete((result, failure) -> running--);
+    }
+}

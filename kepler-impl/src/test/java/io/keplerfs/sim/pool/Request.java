@@ -1,0 +1,241 @@
+package io.keplerfs.sim.pool;
+import io.keplerfs.PartInfo;
+import io.keplerfs.FileInfo;
+import io.keplerfs.Durability;
+import io.keplerfs.PartUpload;
+import io.keplerfs.Versions;
+
+import static java.util.concurrent.CompletableFuture.failedFuture;
+
+import io.keplerfs.Bucket;
+import io.keplerfs.DeleteOptions;
+import io.keplerfs.ForbiddenException;
+import io.keplerfs.KeplerCluster;
+import io.keplerfs.NotFoundException;
+import io.keplerfs.PreconditionFailedException;
+import io.keplerfs.PutOptions;
+import io.keplerfs.base.async.ClientRequest;
+import io.keplerfs.base.async.CompletionFailures;
+import io.keplerfs.base.async.Patience;
+import io.keplerfs.sim.whole.WholeNode;
+import io.keplerfs.values.VersionId;
+import java.io.ByteArrayInputStream;
+import java.lang.reflect.Method;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
+import java.util.function.Supplier;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/** One write as a remote client sends it. Any node can get it any number of times, and all its definite answers must be the same. */
+final class Request {
+    final VersionId id;
+    final FilePair pair;
+    /** The node that gets it first. */
+    final WholeNode origin;
+    /** Whether its cluster kept the outcomes of writes when it was first sent. At format level 6, a second answer can differ. */
+    final boolean hasLedger;
+
+    private final Pool pool;
+    private final Function<KeplerCluster, Object> target;
+    private final Method method;
+    private final Object[] arguments;
+    private final OptionalLong sentAtMillis;
+    private @Nullable String answer;
+
+    private Request(
+            Pool pool,
+            FilePair pair,
+            WholeNode origin,
+            Function<KeplerCluster, Object> target,
+            Method method,
+            Object[] arguments,
+            Supplier<VersionId> ids) {
+        this.pool = pool;
+        this.pair = pair;
+        this.origin = origin;
+        this.target = target;
+        this.method = method;
+        this.arguments = arguments;
+        hasLedger = pool.plan.hasLedger(origin);
+        Optional<VersionId> chosen = idIn(arguments);
+        id = chosen.orElseGet(ids);
+        boolean tellsTime = chosen.isPresent() || id.notBeforeMillis().isEmpty();
+        sentAtMillis = tellsTime ? OptionalLong.of(origin.clusterMillis()) : OptionalLong.empty();
+    }
+
+    /**
+     * Empty for a call that has no id, and if its node is down.
+     *
+     * @param ids gives the id of a write whose caller has chosen none
+     */
+    static Optional<Request> of(
+            Caller sender,
+            int file,
+            Object target,
+            Method method,
+            Object[] arguments,
+            Supplier<VersionId> ids) {
+        WholeNode origin = sender.connection.node;
+        FilePair pair = sender.pair;
+        boolean hasOptions =
+                Stream.of(arguments).anyMatch(any -> any instanceof PutOptions || any instanceof DeleteOptions);
+        boolean hasId = origin.isServing()
+                && (hasOptions || (changesNotes(method) && origin.cluster() instanceof Patience.Follower));
+        return onAnyNode(pair.bucket, pair.key(file), target)
+                .filter(any -> hasId)
+                .map(found -> new Request(sender.pool, pair, origin, found, method, arguments, ids));
+    }
+
+    /** Finds the same object of the API on another node. */
+    private static Optional<Function<KeplerCluster, Object>> onAnyNode(String bucket, String key, Object target) {
+        if (target instanceof Bucket same) {
+            return Optional.of(cluster -> cluster.bucket(same.name()));
+        } else if (target instanceof Versions) {
+            return Optional.of(cluster -> cluster.bucket(bucket).versions());
+        } else if (target instanceof PartUpload upload) {
+            return Optional.of(cluster -> cluster.bucket(bucket).partUploads().get(key, upload.id()));
+        }
+        return Optional.empty();
+    }
+
+    static Optional<VersionId> idIn(Object[] arguments) {
+        return Stream.of(arguments)
+                .flatMap(any -> any instanceof PutOptions put
+                        ? put.version().stream()
+                        : any instanceof DeleteOptions delete ? delete.version().stream() : Stream.empty())
+                .findFirst();
+    }
+
+    private static boolean changesNotes(Method method) {
+        return method.getName().matches("replace.*Notes.*");
+    }
+
+    String name() {
+        return method.getName();
+    }
+
+    boolean isFast() {
+        return Stream.of(arguments)
+                .anyMatch(any -> (any instanceof PutOptions put && put.durability() == Durability.FAST)
+                        || (any instanceof DeleteOptions delete && delete.durability() == Durability.FAST));
+    }
+
+    boolean changesPath() {
+        return name().equals("changePathAsync");
+    }
+
+    /** Whether it is a put, an append or a copy without a condition. */
+    boolean isPlain() {
+        return !changesPath()
+                && Stream.of(arguments)
+                        .anyMatch(any -> any instanceof PutOptions options
+                                && options.ifMatch().isEmpty()
+                                && options.ifNotTag().isEmpty()
+                                && options.fencingToken().isEmpty()
+                                && !options.onlyIfAbsent()
+                                && !options.onlyIfPresent());
+    }
+
+    boolean hasAnswer() {
+        return answer != null;
+    }
+
+    /** @param asRetry whether it says that it is a retry, which the copy of a proxy does not */
+    CompletableFuture<?> sendTo(WholeNode node, boolean asRetry) {
+        boolean isRetry = asRetry || Stream.of(arguments).anyMatch(Request::isRetry);
+        Object[] sent = Stream.of(arguments).map(any -> withId(any, isRetry)).toArray();
+        Patience client = patienceOf(new ClientRequest(Optional.of(id), isRetry, sentAtMillis));
+        CompletableFuture<?> result =
+                pool.world.call(node, cluster -> invoke(target.apply(client.bind(cluster)), method, sent));
+        return result.whenComplete((value, failure) -> compare(node, value, CompletionFailures.unwrap(failure)));
+    }
+
+    private static boolean isRetry(Object argument) {
+        return (argument instanceof PutOptions put && put.isRetry())
+                || (argument instanceof DeleteOptions delete && delete.isRetry());
+    }
+
+    private Object withId(Object argument, boolean isRetry) {
+        if (argument instanceof PutOptions options) {
+            return isRetry ? options.retryOf(id) : options.withVersion(id);
+        } else if (argument instanceof DeleteOptions options) {
+            return isRetry ? options.retryOf(id) : options.withVersion(id);
+        }
+        return argument;
+    }
+
+    private static Patience patienceOf(ClientRequest request) {
+        return new Patience() {
+            @Override
+            public boolean isOver() {
+                return false;
+            }
+
+            @Override
+            public Optional<ClientRequest> request() {
+                return Optional.of(request);
+            }
+        };
+    }
+
+    /** Whether this failure, or null for a success, tells what has become of a write. */
+    static boolean isDefinite(@Nullable Throwable failure) {
+        return failure == null
+                || failure instanceof PreconditionFailedException
+                || failure instanceof NotFoundException
+                || failure instanceof ForbiddenException;
+    }
+
+    private void compare(WholeNode node, @Nullable Object value, @Nullable Throwable failure) {
+        if (!isDefinite(failure)) {
+            return;
+        }
+        String told = failure == null ? describe(value) : failure.getClass().getSimpleName();
+        if (answer == null) {
+            answer = told;
+        } else if (hasLedger ) {
+            pool.world.count("second answer");
+            if (!answer.equals(told)) {
+                pair.otherAnswers.add("%s as %s got '%s', and at %.4f through %s '%s' %s"
+                        .formatted(name(), id, answer, pool.world.loop.nowNanos() / 1e9, node.name(), told, Objects.toString(failure, "")));
+            }
+        }
+    }
+
+    /** A fast write is answered before any owner is asked. The answer to a change of notes describes the file as it is. */
+    private String describe(@Nullable Object value) {
+        return isFast() || changesNotes(method) ? "done" : outcomeIn(value);
+    }
+
+    /** What the result of a write tells about its outcome. */
+    static String outcomeIn(@Nullable Object value) {
+        if (value instanceof FileInfo file) {
+            return "version %s of %d bytes at %s%s"
+                    .formatted(file.version(), file.sizeBytes(), file.modifiedAt(), file.versioned() ? ", versioned" : "");
+        } else if (value instanceof Optional<?> removed) {
+            return removed.isPresent() ? "removed" : "no such version";
+        }
+        return String.valueOf(value);
+    }
+
+    /** Each arrival of a request reads its body from the start. */
+    @SuppressWarnings("unchecked") // Any future is one of objects for its readers.
+    static CompletableFuture<Object> invoke(Object target, Method method, Object[] arguments) {
+        Object[] own = arguments.clone();
+        for (int at = 0; at < own.length; at++) {
+            if (own[at] instanceof ByteArrayInputStream body) {
+                body.reset();
+                own[at] = new ByteArrayInputStream(body.readAllBytes());
+            }
+        }
+        try {
+            return (CompletableFuture<Object>) Objects.requireNonNull(method.invoke(target, own));
+        } catch (ReflectiveOperationException failure) {
+            return failedFuture(Objects.requireNonNullElse(failure.getCause(), failure));
+        }
+    }
+}
