@@ -63,7 +63,7 @@ final class LedgerEntries {
         if (one.write().equals(VersionId.NONE)) {
             return Verdict.NEW;
         }
-        if (!requestOf(one).isRepeatable() && !attempts.isSent) {
+        if (requestOf(one).isOnlyCopy() && !attempts.isSent) {
             // Nothing that the ledger has dropped can be this write, however long ago its id was made.
             requests.put(one.write(), requestOf(one).after(current.ledger().horizonFor(one.write())));
         }

@@ -1,4 +1,5 @@
 package io.keplerfs.cluster.register.value;
+import io.keplerfs.base.ids.InvocationIds;
 
 import io.keplerfs.base.async.ClientRequest;
 import io.keplerfs.base.ids.SlotId;
@@ -11,6 +12,7 @@ import java.util.Arrays;
 import java.util.BitSet;
 import java.util.Comparator;
 import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -112,6 +114,13 @@ public record Ledger(List<Entry> entries, long slotHorizonMillis, long otherHori
                 .isPresent();
     }
 
+    /** The attempt of the same call of an S3 client that has an entry. */
+    public Optional<VersionId> otherAttemptOf(VersionId id) {
+        return InvocationIds.isOne(id)
+                ? entries.stream().map(Entry::id).filter(other -> !other.equals(id) && InvocationIds.areOfOneCall(id, other)).findFirst()
+                : Optional.empty();
+    }
+
     public Verdict judge(WriteRequest request) {
         Optional<Entry> own = find(request.id());
         if (own.isPresent()) {
@@ -129,7 +138,7 @@ public record Ledger(List<Entry> entries, long slotHorizonMillis, long otherHori
     private boolean mayHaveDropped(VersionId id, long notBeforeMillis) {
         SlotId slot = SlotId.of(id).orElse(null);
         if (slot == null) {
-            return notBeforeMillis <= otherHorizonMillis;
+            return notBeforeMillis <= otherHorizonMillis || otherAttemptOf(id).isPresent();
         }
         return notBeforeMillis <= slotHorizonMillis
                 || entries.stream().anyMatch(entry -> entry.timeMillis >= notBeforeMillis && entry.isNotBefore(slot));

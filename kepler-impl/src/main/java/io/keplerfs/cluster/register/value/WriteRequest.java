@@ -1,4 +1,5 @@
 package io.keplerfs.cluster.register.value;
+import io.keplerfs.base.ids.InvocationIds;
 
 import io.keplerfs.base.async.ClientRequest;
 import io.keplerfs.base.wire.WireReader;
@@ -86,9 +87,14 @@ public record WriteRequest(VersionId id, long notBeforeMillis, long timeMillis, 
         return new WriteRequest(id, notBeforeMillis, timeMillis, 0, isStep);
     }
 
-    /** Whether it can arrive more than once. The ledger then also keeps an outcome that has changed nothing. */
-    public boolean isRepeatable() {
-        return sentAnewMillis != ONLY_COPY;
+/** Whether it can arrive more than once. The ledger then also keeps an outcome that has changed nothing. */
+public boolean isRepeatable() {
+    return !isOnlyCopy() || InvocationIds.isOne(id);
+    }
+
+    /** Whether nobody else can send its id. The attempts of an S3 client have different ids, so the horizon does not concern them. */
+    public boolean isOnlyCopy() {
+        return sentAnewMillis == ONLY_COPY;
     }
 
     public void write(WireWriter out) {

@@ -14,8 +14,8 @@ import java.util.function.Function;
 import java.util.function.LongSupplier;
 
 /**
- * Says how long the S3 endpoint lets {@link Waiting#forOutcomeAsync} repeat a write whose outcome is unknown. A client of S3 cannot repeat
- * it: its own retry is a new write, and a conditional one would fail on the result of the first.
+ * Says how long the S3 endpoint lets {@link Waiting#forOutcomeAsync} repeat a write whose outcome is unknown. The retry of a client is a new
+ * write unless it is an {@link Invocation}, and a conditional one would fail on the result of the first.
  *
  * @param patience of the client, which also ends the repeats
  * @param again repeats the write with this id
@@ -30,22 +30,23 @@ public record RepeatedWrite<T>(
 
     /** Runs a put that can be repeated, and repeats it while its outcome is unknown. */
     public static <T> CompletableFuture<T> put(
-            Call call, PutOptions options, Function<PutOptions, CompletableFuture<T>> put) {
-        return of(call, id -> put.apply(options.retryOf(id))).after(put.apply(options));
+            Invocation invocation, PutOptions options, Function<PutOptions, CompletableFuture<T>> put) {
+        return of(invocation, id -> put.apply(options.retryOf(id))).after(put.apply(options));
     }
 
     /** The same for a delete. */
     public static <T> CompletableFuture<T> delete(
-            Call call, DeleteOptions options, Function<DeleteOptions, CompletableFuture<T>> delete) {
-        return of(call, id -> delete.apply(options.retryOf(id))).after(delete.apply(options));
+            Invocation invocation, DeleteOptions options, Function<DeleteOptions, CompletableFuture<T>> delete) {
+        return of(invocation, id -> delete.apply(options.retryOf(id))).after(delete.apply(options));
     }
 
-    private static <T> RepeatedWrite<T> of(Call call, Function<VersionId, CompletableFuture<T>> again) {
+    private static <T> RepeatedWrite<T> of(Invocation invocation, Function<VersionId, CompletableFuture<T>> again) {
+        Call call = invocation.call();
         return new RepeatedWrite<>(
                 call.exchange().loop(),
                 call.context().server::nanoTime,
                 call.exchange().patience(),
-                again);
+                inDoubt -> invocation.idOfRetry(inDoubt).thenCompose(again));
     }
 
     CompletableFuture<T> after(CompletableFuture<T> first) {

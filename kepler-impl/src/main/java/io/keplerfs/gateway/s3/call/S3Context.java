@@ -84,6 +84,10 @@ public final class S3Context {
         return VersionId.notBefore(clusterMillis.getAsLong(), random.nextLong());
     }
 
+    long clusterMillis() {
+        return clusterMillis.getAsLong();
+    }
+
     String newRequestId() {
         return HexFormat.of().toHexDigits(requestIds.incrementAndGet());
     }

@@ -1,4 +1,5 @@
 package io.keplerfs.gateway.s3.multipart;
+import io.keplerfs.gateway.s3.call.Invocation;
 
 import static java.util.concurrent.CompletableFuture.failedFuture;
 
@@ -94,7 +95,7 @@ public final class MultipartCompletion {
                 .withTag(chosen.etag().orElseThrow());
         List<PartChoice> choices = parts.stream().map(PartInfo::choice).toList();
         PutOptions options = conditions.withNotes(notes);
-        return RepeatedWrite.put(call, options, attempt -> upload.handle().completeAsync(choices, attempt))
+        return RepeatedWrite.put(Invocation.of(call, "completion"), options, attempt -> upload.handle().completeAsync(choices, attempt))
                 .exceptionallyCompose(Failures.as(
                         InvalidRequestException.class,
                         S3Error.INVALID_PART,

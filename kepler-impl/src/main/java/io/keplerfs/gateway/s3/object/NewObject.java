@@ -1,4 +1,5 @@
 package io.keplerfs.gateway.s3.object;
+import io.keplerfs.gateway.s3.call.Invocation;
 
 import io.keplerfs.FileInfo;
 import io.keplerfs.NotFoundException;
@@ -25,6 +26,8 @@ import java.util.function.Supplier;
  * @param notes all but those that depend on the content
  */
 public record NewObject(String contentType, Map<String, String> metadata, Notes notes, Encryption encryption) {
+    private static final String PUT = "put";
+
     public static NewObject of(Call call) {
         S3Request request = call.request();
         Notes notes = AccessNotes.ofNewObject(
@@ -64,9 +67,10 @@ public record NewObject(String contentType, Map<String, String> metadata, Notes 
     /** Stores content that has arrived as a whole. */
     CompletableFuture<FileInfo> put(Call call, PutOptions conditions, byte[] content, ContentHashes hashes) {
         byte[] stored = encryption.encrypt(content, Encryption.WHOLE);
+        Invocation invocation = Invocation.of(call, PUT);
         return RepeatedWrite.put(
-                        call,
-                        addTo(conditions).withNotes(notesWith(hashes)),
+                        invocation,
+                        invocation.named(addTo(conditions).withNotes(notesWith(hashes))),
                         options -> call.bucket().putAsync(call.request().key(), stored, options))
                 .exceptionallyCompose(explain(call));
     }
@@ -74,11 +78,9 @@ public record NewObject(String contentType, Map<String, String> metadata, Notes 
     /** @param hashes asked after the last byte */
     public CompletableFuture<FileInfo> put(
             Call call, PutOptions conditions, InputStream content, Supplier<ContentHashes> hashes) {
-        return call.bucket()
-                .putAsync(
-                        call.request().key(),
-                        encryption.encrypt(content, Encryption.WHOLE),
-                        addTo(conditions).withNotesAtEnd(() -> notesWith(hashes.get())))
+        return Invocation.of(call, PUT)
+                .namedOrRetried(addTo(conditions).withNotesAtEnd(() -> notesWith(hashes.get())))
+                .thenCompose(options -> call.bucket().putAsync(call.request().key(), encryption.encrypt(content, Encryption.WHOLE), options))
                 .exceptionallyCompose(explain(call));
     }
 

@@ -1,4 +1,5 @@
 package io.keplerfs.gateway.s3.object;
+import io.keplerfs.gateway.s3.call.Invocation;
 
 import static java.util.concurrent.CompletableFuture.failedFuture;
 
@@ -161,9 +162,10 @@ public final class ObjectCopy {
         notes = notes.equals(Notes.NONE)
                 ? ObjectNote.STORAGE_CLASS.set(notes, ObjectHeaders.storageClass(notes))
                 : notes;
+        Invocation invocation = Invocation.of(call, "join");
         return RepeatedWrite.put(
-                        call,
-                        target.withNotes(notes).withEncryption(encryption).addTo(conditions),
+                        invocation,
+                        invocation.named(target.withNotes(notes).withEncryption(encryption).addTo(conditions)),
                         options -> call.bucket().joinAsync(request.key(), List.of(Piece.of(source.info())), options))
                 .exceptionallyCompose(Writes.explainCondition(call));
     }

@@ -1,4 +1,5 @@
 package io.keplerfs.gateway.s3.object;
+import io.keplerfs.gateway.s3.call.Invocation;
 
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
@@ -63,6 +64,10 @@ public final class ObjectDeletes {
                     object.text("ETag"),
                     object.child("Size").isPresent()
                             || object.child("LastModifiedTime").isPresent());
+        }
+
+        Invocation in(Call call) {
+            return new Invocation(call, key, versionId.orElse("") + " " + etag.orElse(""));
         }
 
         int weight() {
@@ -169,7 +174,7 @@ public final class ObjectDeletes {
         if (target.comparesMore || (target.etag.isPresent() && target.versionId.isPresent())) {
             throw S3Error.NOT_IMPLEMENTED.because("a delete can only compare the ETag of the current version");
         }
-        DeleteOptions any = DeleteOptions.defaults();
+        DeleteOptions any = target.in(call).newId().map(DeleteOptions.defaults()::withVersion).orElse(DeleteOptions.defaults());
         if (target.versionId.isPresent()) {
             return Deletion.ofVersion(target.key, BucketVersioning.parseId(target.versionId.get()))
                     .withOptions(call.permissions().bypassesGovernance(target.key) ? any.withHoldOverridden() : any);
@@ -178,7 +183,7 @@ public final class ObjectDeletes {
                 .map(ETag::toTag)
                 .map(tag -> tag.equals("*") ? any.withIfPresent() : any.withIfTag(tag))
                 .orElse(any);
-        boolean needsId = call.bucketInfo().settings().versioning() == BucketSettings.Versioning.ON;
+        boolean needsId = any.version().isEmpty() && call.bucketInfo().settings().versioning() == BucketSettings.Versioning.ON;
         return Deletion.of(target.key)
                 .withOptions(needsId ? options.withVersion(call.context().newVersionId()) : options);
     }
@@ -187,7 +192,7 @@ public final class ObjectDeletes {
     private static CompletableFuture<Optional<String>> finish(
             Call call, Target target, Deletion deletion, CompletableFuture<DeleteResult> first) {
         return RepeatedWrite.delete(
-                        call,
+ target.in(call),
                         deletion.options(),
                         attempt -> (attempt.isRetry()
                                         ? deletion.withOptions(attempt).sendTo(call.bucket())

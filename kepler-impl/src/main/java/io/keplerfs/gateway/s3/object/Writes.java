@@ -1,4 +1,5 @@
 package io.keplerfs.gateway.s3.object;
+import io.keplerfs.gateway.s3.call.Invocation;
 
 import static java.util.concurrent.CompletableFuture.completedFuture;
 import static java.util.concurrent.CompletableFuture.failedFuture;
@@ -53,7 +54,8 @@ public final class Writes {
 
     /** Saves a client that waits for 100 Continue from sending a large body in vain. Completes with true, or fails. */
     static CompletableFuture<Boolean> checkEarly(Call call, PutOptions conditions) {
-        if (!call.request().hasHeader("Expect") || conditions.equals(PutOptions.defaults())) {
+        // The object that fails the condition of a retry may be that of its first attempt.
+        if (!call.request().hasHeader("Expect") || conditions.equals(PutOptions.defaults()) || Invocation.mayBeRetry(call.request())) {
             return completedFuture(true);
         }
         return call.bucket().findAsync(call.request().key()).thenApply(present -> {

@@ -1,0 +1,83 @@
+package io.keplerfs.gateway.s3.call;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static java.util.concurrent.CompletableFuture.completedFuture;
+
+import com.google.common.hash.Hashing;
+import io.keplerfs.PutOptions;
+import io.keplerfs.base.ids.EarlierAttempts;
+import io.keplerfs.base.ids.InvocationIds;
+import io.keplerfs.gateway.s3.protocol.S3Request;
+import io.keplerfs.values.VersionId;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/**
+ * One write of a call that an SDK may repeat. Its attempts get {@link InvocationIds}. If the file keeps the outcome of one, the others are
+ * indeterminate, and are then repeated under the id of that one.
+ *
+ * @param step tells the writes of one request apart, if it has several for this key
+ */
+public record Invocation(Call call, String key, String step) {
+    private static final String ID = "amz-sdk-invocation-id";
+
+    /** Such as {@code attempt=2; max=4}. */
+    private static final String ATTEMPT = "amz-sdk-request";
+
+    /** A client that sends one id with different requests must not get the outcome of another one. */
+    private static final List<String> OF_CALL = List.of(
+            ID, "Content-Length", "Content-MD5", "x-amz-content-sha256", "x-amz-copy-source", "If-Match", "If-None-Match");
+
+    /** The write of the key in the path. */
+    public static Invocation of(Call call, String step) {
+        return new Invocation(call, call.request().key(), step);
+    }
+
+    /** Whether an earlier attempt of this request may have run. */
+    public static boolean mayBeRetry(S3Request request) {
+        return request.hasHeader(ID) && !request.header(ATTEMPT).orElse("").matches("(.*\\W)?attempt=1(\\D.*)?");
+    }
+
+    /** Empty if the client has not named its call. */
+    public Optional<VersionId> newId() {
+        S3Request request = call.request();
+        if (!request.hasHeader(ID)) {
+            return Optional.empty();
+        }
+        String caller = call.requester().key().map(own -> own.id()).orElse("");
+        String text = Stream.concat(
+                        Stream.of(caller, call.operation().name(), key, step),
+                        OF_CALL.stream().map(name -> request.header(name).orElse("")))
+                .collect(Collectors.joining("\n"));
+        return Optional.of(InvocationIds.at(
+                call.context().clusterMillis(),
+                Hashing.sha256().hashString(text, UTF_8).asLong()));
+    }
+
+    public PutOptions named(PutOptions options) {
+        return newId().map(options::withVersion).orElse(options);
+    }
+
+    /** For a put from a stream, which the node cannot repeat. So a retry looks for an earlier attempt before it begins. */
+    public CompletableFuture<PutOptions> namedOrRetried(PutOptions options) {
+        PutOptions named = named(options);
+        return mayBeRetry(call.request())
+                ? earlier(named.version().orElseThrow())
+                        .thenApply(found -> found.map(options::retryOf).orElse(named))
+                : completedFuture(named);
+    }
+
+    /** Completes with the id under which a write in doubt is repeated. */
+    CompletableFuture<VersionId> idOfRetry(VersionId inDoubt) {
+        return earlier(inDoubt).thenApply(found -> found.orElse(inDoubt));
+    }
+
+    private CompletableFuture<Optional<VersionId>> earlier(VersionId attempt) {
+        return InvocationIds.isOne(attempt) && call.bucket() instanceof EarlierAttempts bucket
+                ? call.onEventLoop(bucket.findAttemptAsync(key, attempt))
+                : completedFuture(Optional.empty());
+    }
+}
