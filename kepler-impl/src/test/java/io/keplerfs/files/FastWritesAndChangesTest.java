@@ -343,6 +343,23 @@ class FastWritesAndChangesTest {
         assertThat(content()).isEqualTo("new ");
     }
 
+    /** After a crash, the ballots of a node are ahead of the time. */
+    @Test
+    void aFastDeleteIsAConflictIfThePutBeforeItHasFollowedACrash() {
+        putOld();
+        cluster.isolate(1);
+        cluster.node(2).restart();
+        cluster.pass(Duration.ofSeconds(3));
+        cluster.put(2, KEY, bytes("new "));
+        cluster.pass(Duration.ofMillis(100));
+        whileCutOff(() -> through(1).deleteAsync(KEY, FAST_DELETE));
+
+        cluster.await(append(through(2), "line"));
+
+        assertThat(conflictsInTheEnd()).singleElement().matches(Conflict::isDelete);
+        assertThat(content()).isEqualTo("new line");
+    }
+
     @Test
     void aFastDeleteIsNoConflictIfAPutHasReplacedTheContent() {
         putOld();

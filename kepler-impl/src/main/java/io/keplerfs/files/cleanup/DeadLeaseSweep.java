@@ -83,7 +83,7 @@ public record DeadLeaseSweep(NodeContext node, HistoryReader histories, Manifest
     private CompletableFuture<Boolean> removeIfDead(RegisterKey key) {
         return node.registerReader().read(key).thenCompose(found -> {
             RegisterValue seen = found.value();
-            long silentMillis = node.loop().time().millis() - seen.millis();
+            long silentMillis = node.loop().time().millis() - seen.latestMillis();
             return seen.absent() || silentMillis < ReservedKeys.LEASE_REMOVED_AFTER.toMillis()
                     ? completedFuture(false)
                     : histories

@@ -376,7 +376,7 @@ public final class FileRules {
         }
         // The fencing token that is stored now outlives the file, not the one that the node knew.
         byte[] payload = written.absent() ? Manifest.tombstone(Manifest.tokenOf(current), time) : written.payload();
-        return new Replacement(new ChangeFunction.Write(payload, written.absent()));
+        return new Replacement(new ChangeFunction.Write(payload, written.absent(), 0, List.of(), time.clusterMillis()));
     }
 
     /** The higher fencing token wins. A delete from before the clusters met does not count for a file that it did not know. */

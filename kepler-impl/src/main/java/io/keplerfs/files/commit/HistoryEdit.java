@@ -88,6 +88,11 @@ public interface HistoryEdit {
         return SpaceUse.CHANGE;
     }
 
+    /** See {@link RegisterValue#freshAt}. It is 0 if the edit depends on the current version of this value. */
+    default long freshAt(RegisterValue current) {
+        return 0;
+    }
+
     /** The fencing token of the writer. */
     default OptionalLong token() {
         return OptionalLong.empty();

@@ -142,6 +142,11 @@ final class NewVersion implements HistoryEdit {
     }
 
     @Override
+    public long freshAt(RegisterValue current) {
+        return current.absent() || !condition.isAboutVersion() ? manifest.written().clusterMillis() : 0;
+    }
+
+    @Override
     public OptionalLong token() {
         return condition.token();
     }

@@ -1,4 +1,5 @@
 package io.keplerfs.files.fast;
+import io.keplerfs.files.format.Manifest;
 
 import io.keplerfs.base.async.Loop;
 import io.keplerfs.base.wire.WireReader;
@@ -52,7 +53,7 @@ record FastWriteAgeCheck(Loop loop, Views views, NodeId self, Duration tombstone
      * @param since see {@link #since}
      */
     boolean mayHideDelete(Optional<Long> since, RegisterValue written) {
-        return mayHideDelete(written.millis()) && (since.isEmpty() || !since.equals(memberSince()));
+        return mayHideDelete(Manifest.writtenOf(written).clusterMillis()) && (since.isEmpty() || !since.equals(memberSince()));
     }
 
     /** Whether a tombstone may have been removed that was written after this time. */

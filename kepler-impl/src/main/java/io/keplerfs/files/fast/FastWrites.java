@@ -675,7 +675,7 @@ public final class FastWrites {
     private CompletableFuture<Void> keepAsConflict(Attempt attempt, RegisterValue winner) {
         PendingWriteRow pending = attempt.pending();
         RegisterValue written = attempt.value();
-        if (written.absent() && (attempt.former().isPresent() || !LostDeletes.isConflict(written, winner))) {
+        if (written.absent() && (attempt.former().isPresent() || LostDeletes.hasLostNothing(written, winner))) {
             return completedFuture(null);
         }
         RegisterValue loser = written.absent() ? LostDeletes.asLoser(written) : written;

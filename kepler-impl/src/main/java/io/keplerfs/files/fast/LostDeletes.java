@@ -12,42 +12,27 @@ import java.util.OptionalLong;
 
 /** Decides what becomes of a fast delete that has lost against a later version. */
 final class LostDeletes {
+    /** The clocks of two nodes differ by less. */
+    static final long CLOCK_MARGIN_MILLIS = 1_000;
+
     private LostDeletes() {}
 
     /**
-     * Whether the winner is a version from before the delete, or may be built on one, as an append or a conditional put is.
-     * Otherwise the file is as it would be if the delete had arrived in time.
+     * Whether the file is as it would be if the delete had arrived in time. Otherwise the winner may be a version from before the delete,
+     * or be built on one, as an append or a conditional put is. The delete then becomes a conflict.
      */
-    static boolean isConflict(RegisterValue delete, RegisterValue winner) {
+    static boolean hasLostNothing(RegisterValue delete, RegisterValue winner) {
         WriteTime deleted = Manifest.writtenOf(delete);
-        if (winner.absent() || deleted.isTakenOver()) {
-            return false;
-        } else if (precedesEveryAttempt(winner, delete)) {
-            return true;
-        } else if (Manifest.isFast(winner)
-                || winner.overwrittenAt() == winner.time()
-                || winner.ancestors().isEmpty()) {
-            return false;
-        }
-        // After a crash, the ballot of an earlier version can be ahead of the time.
-        long after = delete.ancestors().stream()
-                .mapToLong(known -> known.time() + 1)
-                .reduce(HybridClock.stamp(deleted.clusterMillis() + 1), Math::max);
-        boolean isOverwrittenSince = winner.overwrittenAt() >= after;
-        // The ballot of a fast put has the time of its delivery. Only its id tells that it was not taken earlier.
-        boolean isCreatedSince = winner.forgottenUpTo() == 0
-                && !winner.namesAllSince(after)
-                && winner.ancestors().stream()
-                        .allMatch(past -> past.id().notBeforeMillis().orElse(0) > deleted.clusterMillis());
-        return !isOverwrittenSince && !isCreatedSince;
+        return winner.absent()
+                || deleted.isTakenOver()
+                || winner.descendsFrom(delete.id())
+                || freshAt(winner) > deleted.clusterMillis() + CLOCK_MARGIN_MILLIS;
     }
 
-    /** A delete that may be a repetition also gives way to an earlier version whose ballot is ahead of the time, as after a crash. */
-    private static boolean precedesEveryAttempt(RegisterValue winner, RegisterValue delete) {
-        long firstAttemptMillis = Math.min(
-                delete.id().notBeforeMillis().orElse(0),
-                Manifest.writtenOf(delete).clusterMillis());
-        return Manifest.writtenOf(winner).clusterMillis() < firstAttemptMillis && !Manifest.follows(winner, delete);
+    /** A value of format level 6 keeps no such time. It only tells whether its own write has depended on no version. */
+    private static long freshAt(RegisterValue value) {
+        boolean isFresh = Manifest.isFast(value) || value.overwrittenAt() == value.time();
+        return value.freshAt() == 0 && isFresh ? Manifest.writtenOf(value).clusterMillis() : value.freshAt();
     }
 
     /** The empty version that stands for the delete in a conflict. Every release can list, read and drop it. */

@@ -1,4 +1,5 @@
 package io.keplerfs.files.fast;
+import io.keplerfs.files.format.Manifest;
 
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
@@ -37,7 +38,7 @@ record RemovalDoubt(
         if (hold.mode() == Hold.Mode.COMPLIANCE && hold.until().toEpochMilli() > date.millis()) {
             return false;
         }
-        long earliestDelivery = HybridClock.stamp(mergedMillis.orElse(written.millis()));
+        long earliestDelivery = HybridClock.stamp(mergedMillis.orElse(Manifest.writtenOf(written).clusterMillis()));
         return mayHideDelete
                 || (HistoryFormat.intactSince(current) >= earliestDelivery
                         && !hasOnlyAncestorsSince(earliestDelivery, current));
@@ -53,7 +54,7 @@ record RemovalDoubt(
     /** A marker has no content to keep. Only the writer of a fast delete is told that it has lost. */
     CompletableFuture<Void> keepAsConflict(StoredVersion version, RegisterValue current) {
         boolean isOfMerge = mergedMillis.isPresent();
-        if (version.isMarker() && (isOfMerge || !LostDeletes.isConflict(written, current))) {
+        if (version.isMarker() && (isOfMerge || LostDeletes.hasLostNothing(written, current))) {
             return completedFuture(null);
         }
         RegisterValue loser = version.isMarker() ? LostDeletes.asLoser(written) : alone(version);

@@ -1,4 +1,6 @@
 package io.keplerfs.files.fast;
+import io.keplerfs.files.format.WriteTime;
+import io.keplerfs.files.format.Manifest;
 
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
@@ -91,7 +93,7 @@ final class RepeatedFastWrites {
             }
             return change.apply(current);
         });
-        ChangeFunction inDoubt = current -> inDoubt(pending.id(), change.apply(current), current);
+        ChangeFunction inDoubt = current -> inDoubt(pending, change.apply(current), current);
         Supplier<CompletableFuture<ChangeResult>> repeat =
                 () -> registers.repeat(pending.key(), pending.id(), isNew(pending) ? asNew : inDoubt, terms);
         if (isNew(pending) || olderThanMemory.contains(nameOf(pending))) {
@@ -119,12 +121,20 @@ final class RepeatedFastWrites {
 
     /** A write that may have happened gives way to every version that may have followed it, and becomes a conflict. */
     private static ChangeFunction.Decision inDoubt(
-            VersionId write, ChangeFunction.Decision decision, RegisterValue current) {
+            PendingWriteRow write, ChangeFunction.Decision decision, RegisterValue current) {
         boolean mayHaveFollowed =
-                !current.isNone() && current.millis() >= write.notBeforeMillis().orElse(0);
+                !current.isNone() && !precedes(current, RegisterValue.decode(write.value()));
         return mayHaveFollowed && !(decision instanceof ChangeFunction.Keep)
                 ? new ChangeFunction.Refuse("it may have happened before " + current.id())
                 : decision;
+    }
+
+    /** The clocks of two nodes differ a little, so a version that the writer did not know must be clearly older than its id. */
+    private static boolean precedes(RegisterValue version, RegisterValue write) {
+        WriteTime written = Manifest.writtenOf(version);
+        long marginMillis = write.descendsFrom(version.id()) ? 0 : LostDeletes.CLOCK_MARGIN_MILLIS;
+        return !written.isTakenOver()
+                && written.clusterMillis() + marginMillis <= write.id().notBeforeMillis().orElse(0);
     }
 
     private static Map.Entry<RegisterKey, VersionId> nameOf(PendingWriteRow pending) {

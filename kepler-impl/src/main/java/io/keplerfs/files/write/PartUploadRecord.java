@@ -180,7 +180,7 @@ public record PartUploadRecord(
                         Optional.empty(),
                         Optional.empty()),
                 in.optional(Attempt::read),
-                new WriteTime(value.millis(), value.millis(), false),
+                WriteTime.ofBallot(value),
                 true,
                 Notes.NONE);
         return Optional.of(in.remaining() == 0 ? first : first.readMore(in));

@@ -1,4 +1,5 @@
 package io.keplerfs.files.fast;
+import org.junit.jupiter.params.provider.CsvSource;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -26,20 +27,20 @@ class LostDeletesTest {
     void aDeleteThatLeavesAnEarlierVersionIsAConflict(boolean isAppend) {
         RegisterValue winner = version(DELETED - 8_000, VersionId.notBefore(DELETED - 9_000, 2), isAppend);
 
-        assertThat(LostDeletes.isConflict(deleteTakenAt(DELETED), winner)).isTrue();
+        assertThat(LostDeletes.hasLostNothing(deleteTakenAt(DELETED), winner)).isFalse();
     }
 
-    @Test
-    void aPutBetweenADeleteAndItsRepetitionIsNoConflict() {
-        RegisterValue winner = version(DELETED + 100, VersionId.notBefore(DELETED + 50, 2), false);
+    @ParameterizedTest
+    @CsvSource({"100, false", "1000, false", "1001, true"})
+    void aPutMakesUpForADeleteOnlyIfNoClockCanHaveSwappedThem(long millisLater, boolean hasLostNothing) {
+        RegisterValue winner = version(DELETED + millisLater, VersionId.notBefore(DELETED + 50, 2), false);
 
-        assertThat(LostDeletes.isConflict(deleteTakenAt(DELETED + 200), winner)).isFalse();
+        assertThat(LostDeletes.hasLostNothing(deleteTakenAt(DELETED), winner)).isEqualTo(hasLostNothing);
     }
 
     @Test
     void aPutThatHasFollowedTheDeleteIsNoConflictWhateverItsClock() {
-        assertThat(LostDeletes.isConflict(deleteTakenAt(DELETED), version(DELETED - 500, DELETE, false)))
-                .isFalse();
+        assertThat(LostDeletes.hasLostNothing(deleteTakenAt(DELETED), version(DELETED - 500, DELETE, false))).isTrue();
     }
 
     private static RegisterValue deleteTakenAt(long millis) {

@@ -110,9 +110,14 @@ public interface ChangeFunction {
      * @param fence fencing token of this write, 0 for none. Owners remember the highest, see {@link WriteHistory#fence}
      * @param known earlier writes that this one replaces, although they may never have been in this register. They count
      *     as ancestors
+     * @param freshAt see {@link RegisterValue#freshAt}. 0 for a write that depends on the current version, and inherits that time
      */
-    record Write(byte[] payload, boolean tombstone, long fence, List<RegisterValue.PastWrite> known)
+    record Write(byte[] payload, boolean tombstone, long fence, List<RegisterValue.PastWrite> known, long freshAt)
             implements Decision {
+        public Write(byte[] payload, boolean tombstone, long fence, List<RegisterValue.PastWrite> known) {
+            this(payload, tombstone, fence, known, 0);
+        }
+
         public Write(byte[] payload, boolean tombstone, long fence) {
             this(payload, tombstone, fence, List.of());
         }
