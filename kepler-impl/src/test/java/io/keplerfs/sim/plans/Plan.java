@@ -56,6 +56,9 @@ public final class Plan {
     /** Whether some requests arrive again after more writers than the ledger of their file holds, and on many new files. */
     public boolean repeatsOldWrites;
 
+    /** The longest pause between two of those new files. */
+    public long newFilesMillis = 4_000;
+
     /** Whether drained nodes run on until the faults have ended. No drawn plan has such a patient operator. */
     boolean wipesLate;
 

@@ -33,6 +33,7 @@ class RepeatsTest {
                 .with(Feature.CONDITIONS, Feature.APPENDS, Feature.COPIES, Fault.CUT_LINK);
         plan.repeatsOldWrites = true;
         plan.faultMillis = 2_000;
+        plan.newFilesMillis = 500;
         return plan;
     }
 
@@ -41,7 +42,10 @@ class RepeatsTest {
     }
 
     static Plan duringMerge(long seed) {
-        return repeats(seed).nodes(3, 2).seconds(45).with(Feature.FAST_WRITES, Order.MERGE);
+        Plan plan = repeats(seed).nodes(2, 3).seconds(45).with(Feature.FAST_WRITES, Order.MERGE);
+        plan.newFilesMillis = 4_000;
+        plan.callMillis = 200;
+        return plan;
     }
 
     static Plan duringRise(long seed) {

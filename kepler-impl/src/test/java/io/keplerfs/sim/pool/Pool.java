@@ -52,8 +52,6 @@ public final class Pool {
     private static final Duration APPENDER_DISTANCE = Duration.ofMillis(150);
     /** An append fits between any two requests of a slow caller. */
     private static final Duration SLOW_DISTANCE = Duration.ofMillis(400);
-    /** The longest time between two sequences on new files. */
-    private static final Duration NEW_FILES_APART = Duration.ofSeconds(4);
     /** No caller waits longer for the others of its meeting. */
     private static final Duration LATEST_ARRIVAL = Duration.ofSeconds(3);
 
@@ -112,7 +110,7 @@ public final class Pool {
             });
             startCaller(() -> {
                 while (!plan.isOver()) {
-                    world.threads.sleep(world.upTo(NEW_FILES_APART.toMillis()));
+                    world.threads.sleep(world.upTo(plan.newFilesMillis()));
                     startCaller(() -> {
                         new Sequences(this, newPair(home, BUCKET)).repeatFirstWrites();
                         return true;

@@ -104,10 +104,17 @@ final class Sequences {
             old.addAll(refused);
         }
         List<CompletableFuture<?>> puts = new ArrayList<>();
-        for (int left = world.random.nextInt(1, 4); left > 0; left--) {
+        for (int left = world.random.nextInt(1, 5); left > 0; left--) {
             BucketCaller writer = newCaller();
+            boolean deletes = !puts.isEmpty() && world.oneIn(2);
             puts.add(pool.startCaller(() -> {
-                writer.putUnderIdOfNode(0);
+                if (deletes) {
+                    // It builds on the own promise of its node, which may have just accepted a first value.
+                    world.threads.sleep(world.upTo(5));
+                    writer.change(Kind.DELETE, 0);
+                } else {
+                    writer.putUnderIdOfNode(0);
+                }
                 return true;
             }));
         }
@@ -116,6 +123,7 @@ final class Sequences {
             newCaller().change(Kind.DELETE, 0);
         }
         sendAgain(old, "on a new file");
+        old.stream().filter(write -> write.hasLedger).forEach(write -> pool.proxy.sendLater(write, Duration.ZERO));
     }
 
     private void sendAgain(List<Request> old, String when) throws UnavailableException {

@@ -31,6 +31,11 @@ public interface Surroundings {
         return false;
     }
 
+    /** The longest pause between two of those new files. */
+    default long newFilesMillis() {
+        return 0;
+    }
+
     /** Whether this node serves at a format level whose values keep the outcomes of writes, and takes the requests of a gateway. */
     default boolean hasLedger(WholeNode node) {
         return false;

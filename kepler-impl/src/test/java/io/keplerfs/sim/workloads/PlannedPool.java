@@ -133,6 +133,11 @@ public final class PlannedPool implements Surroundings {
     }
 
     @Override
+    public long newFilesMillis() {
+        return run.plan.newFilesMillis;
+    }
+
+    @Override
     public boolean hasLedger(WholeNode node) {
         return node.isServing() && node.level().has(FormatLevel.SEVEN);
     }
