@@ -12,8 +12,8 @@ import java.util.UUID;
  * <p>A write can be repeated with the same id if its outcome is unknown ({@link io.keplerfs.IndeterminateException}).
  * It then happens once at most.
  *
- * <p>An id can contain the time at which it was made. Owners remember only the latest writes of a file. The time tells them
- * that none of the forgotten writes was this one, so that a retry has a definite outcome. Such an id is a UUID of version 8 (RFC 9562) with milliseconds since 1970 in
+ * <p>An id can contain the time at which it was made. A file keeps the outcomes of only its latest writes. The time tells
+ * that none of the dropped ones was this one, so that a retry has a definite outcome. Such an id is a UUID of version 8 (RFC 9562) with milliseconds since 1970 in
  * the first 48 bits, {@code 0x84b9} in the next 16, and 62 random bits. Any other UUID is allowed, too.
  *
  * @param uuid 16 bytes of any value except zero
