@@ -45,15 +45,21 @@ final class RepeatingProxy {
         world.require(() -> running == 0, Duration.ofMinutes(10), "a copy is never answered");
     }
 
-    /** After a merge, the nodes of the other cluster get it too. */
+    /**
+     * After a merge, the nodes of the other cluster get it too. Until its file has arrived there, only the node that has moved knows that
+     * it may have run, and only by the time in its id. A fast write asks nobody (docs/operating/failures.md#files-in-a-merge).
+     */
     CompletableFuture<?> send(Request request, boolean asRetry) {
         FilePair pair = request.pair;
         boolean hasMerged = !pool.plan.clusters().contains(pair.home);
         List<WholeNode> nodes = hasMerged ? pool.plan.nodesBeside(request.origin) : pool.plan.nodesOf(pair.home);
+        if (hasMerged && pool.plan.isMerging()) {
+            nodes = request.tellsItsAge() && !request.isFast() ? nodes.stream().filter(request.origin::equals).toList() : List.of();
+        }
         if (nodes.isEmpty() || (hasMerged && !request.hasLedger)) {
             return failedFuture(new UnavailableException("the proxy has given up"));
         } else if (hasMerged) {
-            world.count("copy after a merge");
+            world.count(pool.plan.isMerging() ? "copy during a merge" : "copy after a merge");
             // It may run for the first time, like any other write during a merge.
             pair.hasRivals |= !request.hasAnswer();
         }

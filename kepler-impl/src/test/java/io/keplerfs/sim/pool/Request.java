@@ -43,6 +43,7 @@ final class Request {
     private final Function<KeplerCluster, Object> target;
     private final Method method;
     private final Object[] arguments;
+    private final long firstSentMillis;
     private final OptionalLong sentAtMillis;
     private @Nullable String answer;
 
@@ -64,7 +65,8 @@ final class Request {
         Optional<VersionId> chosen = idIn(arguments);
         id = chosen.orElseGet(ids);
         boolean tellsTime = chosen.isPresent() || id.notBeforeMillis().isEmpty();
-        sentAtMillis = tellsTime ? OptionalLong.of(origin.clusterMillis()) : OptionalLong.empty();
+        firstSentMillis = origin.clusterMillis();
+        sentAtMillis = tellsTime ? OptionalLong.of(firstSentMillis) : OptionalLong.empty();
     }
 
     /**
@@ -138,6 +140,11 @@ final class Request {
                                 && options.fencingToken().isEmpty()
                                 && !options.onlyIfAbsent()
                                 && !options.onlyIfPresent());
+    }
+
+    /** Whether its id has a time, which was not ahead. */
+    boolean tellsItsAge() {
+        return id.notBeforeMillis().orElse(Long.MAX_VALUE) <= firstSentMillis;
     }
 
     boolean hasAnswer() {

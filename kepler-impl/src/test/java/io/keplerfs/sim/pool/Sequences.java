@@ -123,7 +123,7 @@ final class Sequences {
             newCaller().change(Kind.DELETE, 0);
         }
         sendAgain(old, "on a new file");
-        old.stream().filter(write -> write.hasLedger).forEach(write -> pool.proxy.sendLater(write, Duration.ZERO));
+        
     }
 
     private void sendAgain(List<Request> old, String when) throws UnavailableException {
@@ -136,6 +136,9 @@ final class Sequences {
             world.threads.await(pool.proxy.send(write, asRetry));
             awaitFastWrites();
             newCaller().read(0);
+            if (write.hasLedger) {
+                pool.proxy.sendLater(write, Duration.ZERO);
+            }
         }
     }
 

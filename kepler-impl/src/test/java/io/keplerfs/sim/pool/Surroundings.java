@@ -41,6 +41,11 @@ public interface Surroundings {
         return false;
     }
 
+    /** Whether the files of a cluster that has joined another one may still be on their way. */
+    default boolean isMerging() {
+        return false;
+    }
+
     /** The running nodes of the cluster to which this node belongs now. */
     default List<WholeNode> nodesBeside(WholeNode node) {
         return List.of(node);

@@ -143,6 +143,16 @@ public final class PlannedPool implements Surroundings {
     }
 
     @Override
+    public boolean isMerging() {
+        return !isChecking
+                && run.owners().stream()
+                        .anyMatch(node -> !node.isServing()
+                                || node.isHandingOver()
+                                || Simulation.clusterOf(node).filter(run.invariants::hasEnded).isPresent()
+                                || (node.formerCluster().isPresent() && !Losses.pendingOf(node).isEmpty()));
+    }
+
+    @Override
     public List<WholeNode> nodesBeside(WholeNode node) {
         return world.running(other -> Simulation.clusterOf(other).isPresent()
                 && Simulation.clusterOf(other).equals(Simulation.clusterOf(node)));
