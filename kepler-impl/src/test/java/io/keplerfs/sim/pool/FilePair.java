@@ -40,6 +40,9 @@ final class FilePair {
     /** The versions that were found as a conflict or in the history. */
     final Set<VersionId> kept = new HashSet<>();
 
+    /** Describes each copy of a request that the proxy has sent. */
+    final List<String> copies = new ArrayList<>();
+
     /** Describes each definite answer to a request that was not its first one. */
     final List<String> otherAnswers = new ArrayList<>();
 
@@ -113,7 +116,7 @@ final class FilePair {
     }
 
     String history() {
-        return calls.stream().map(Call::toString).collect(Collectors.joining("\n  ", "\n  ", ""));
+        return Stream.concat(calls.stream().map(Call::toString), copies.stream()).collect(Collectors.joining("\n  ", "\n  ", ""));
     }
 
     @Override

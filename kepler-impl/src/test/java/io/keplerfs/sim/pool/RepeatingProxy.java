@@ -1,4 +1,5 @@
 package io.keplerfs.sim.pool;
+import io.keplerfs.base.async.CompletionFailures;
 
 import static java.util.concurrent.CompletableFuture.failedFuture;
 
@@ -68,6 +69,12 @@ final class RepeatingProxy {
             world.count("copy after the rise");
         }
         running++;
-        return request.sendTo(node, asRetry).whenComplete((result, failure) -> running--);
+        double sentSeconds = world.loop.nowNanos() / 1e9;
+        return request.sendTo(node, asRetry).whenComplete((result, failure) -> {
+            running--;
+            pair.copies.add("[%.4f, %.4f] %s gets a %s of %s: %s"
+                    .formatted(sentSeconds, world.loop.nowNanos() / 1e9, node.name(), asRetry ? "retry" : "copy", request.id,
+                            failure == null ? Request.outcomeIn(result) : CompletionFailures.unwrap(failure)));
+        });
     }
 }
