@@ -64,6 +64,11 @@ final class DeliveryChange implements ChangeFunction {
 
     @Override
     public long missesRequestsUpToMillis() {
-        return mergedMillis.orElse(unnamedUpToMillis);
+        return mergedMillis.isPresent() ? latestRequestMillis(written, mergedMillis.getAsLong()) : unnamedUpToMillis;
+    }
+
+    /** The clock of a client of the former cluster may have been ahead of the merge. */
+    static long latestRequestMillis(RegisterValue former, long mergedMillis) {
+        return Math.max(mergedMillis, former.hasLedger() ? former.ledger().latestMillis() : 0);
     }
 }
