@@ -101,9 +101,11 @@ class SdkRetriesTest {
         cluster.cluster().changeBucket(BUCKET, settings -> settings.withVersioning(BucketSettings.Versioning.ON));
 
         meanwhile.set(() -> {});
-        PutObjectResponse put = client.putObject(to -> to.bucket(BUCKET).key(KEY), RequestBody.fromBytes(new byte[bytes]));
+        PutObjectResponse put =
+                client.putObject(to -> to.bucket(BUCKET).key(KEY), RequestBody.fromBytes(new byte[bytes]));
         meanwhile.set(() -> {});
-        DeleteObjectResponse marker = client.deleteObject(of -> of.bucket(BUCKET).key(KEY));
+        DeleteObjectResponse marker =
+                client.deleteObject(of -> of.bucket(BUCKET).key(KEY));
 
         assertThat(bucket.versions().list(KEY))
                 .extracting(version -> version.file().version().toString())
@@ -116,7 +118,10 @@ class SdkRetriesTest {
         ObjectIdentifier object = ObjectIdentifier.builder().key(KEY).build();
 
         meanwhile.set(this::writeLater);
-        client.copyObject(copy -> copy.sourceBucket(BUCKET).sourceKey("source").destinationBucket(BUCKET).destinationKey(KEY));
+        client.copyObject(copy -> copy.sourceBucket(BUCKET)
+                .sourceKey("source")
+                .destinationBucket(BUCKET)
+                .destinationKey(KEY));
         assertThat(content()).isEqualTo("later");
 
         meanwhile.set(this::writeLater);
@@ -124,7 +129,9 @@ class SdkRetriesTest {
         assertThat(content()).isEqualTo("later");
 
         meanwhile.set(this::writeLater);
-        assertThat(client.deleteObjects(of -> of.bucket(BUCKET).delete(list -> list.objects(object))).deleted()).hasSize(1);
+        assertThat(client.deleteObjects(of -> of.bucket(BUCKET).delete(list -> list.objects(object)))
+                        .deleted())
+                .hasSize(1);
         assertThat(content()).isEqualTo("later");
     }
 

@@ -24,7 +24,8 @@ public final class InvocationIds {
     }
 
     public static boolean isOne(VersionId id) {
-        return ((bitsOf(id) >>> HASH_BITS) & MARK_MASK) == MARK && id.notBeforeMillis().isPresent();
+        return ((bitsOf(id) >>> HASH_BITS) & MARK_MASK) == MARK
+                && id.notBeforeMillis().isPresent();
     }
 
     /** Whether both are attempts of the same call. */

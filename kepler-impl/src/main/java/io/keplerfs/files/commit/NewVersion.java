@@ -143,7 +143,9 @@ final class NewVersion implements HistoryEdit {
 
     @Override
     public long freshAt(RegisterValue current) {
-        return current.absent() || !condition.isAboutVersion() ? manifest.written().clusterMillis() : 0;
+        return current.absent() || !condition.isAboutVersion()
+                ? manifest.written().clusterMillis()
+                : 0;
     }
 
     @Override

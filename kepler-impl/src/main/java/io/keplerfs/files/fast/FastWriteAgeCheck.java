@@ -1,5 +1,4 @@
 package io.keplerfs.files.fast;
-import io.keplerfs.files.format.Manifest;
 
 import io.keplerfs.base.async.Loop;
 import io.keplerfs.base.wire.WireReader;
@@ -7,6 +6,7 @@ import io.keplerfs.base.wire.WireWriter;
 import io.keplerfs.cluster.register.value.RegisterValue;
 import io.keplerfs.cluster.view.ViewMember;
 import io.keplerfs.cluster.view.Views;
+import io.keplerfs.files.format.Manifest;
 import io.keplerfs.spi.Store;
 import io.keplerfs.values.NodeId;
 import java.time.Duration;
@@ -53,7 +53,8 @@ record FastWriteAgeCheck(Loop loop, Views views, NodeId self, Duration tombstone
      * @param since see {@link #since}
      */
     boolean mayHideDelete(Optional<Long> since, RegisterValue written) {
-        return mayHideDelete(Manifest.writtenOf(written).clusterMillis()) && (since.isEmpty() || !since.equals(memberSince()));
+        return mayHideDelete(Manifest.writtenOf(written).clusterMillis())
+                && (since.isEmpty() || !since.equals(memberSince()));
     }
 
     /** Whether a tombstone may have been removed that was written after this time. */

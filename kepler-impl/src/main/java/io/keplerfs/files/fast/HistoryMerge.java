@@ -261,7 +261,10 @@ final class HistoryMerge {
 
             @Override
             public long missesRequestsUpToMillis() {
-                return doubt.mergedMillis().isPresent() ? DeliveryChange.latestRequestMillis(doubt.written(), doubt.mergedMillis().getAsLong()) : 0;
+                return doubt.mergedMillis().isPresent()
+                        ? DeliveryChange.latestRequestMillis(
+                                doubt.written(), doubt.mergedMillis().getAsLong())
+                        : 0;
             }
         };
         return writer.committer.repeat(key, write, record, TIMEOUT);

@@ -2,7 +2,6 @@ package io.keplerfs.files.fast;
 
 import io.keplerfs.Conflict;
 import io.keplerfs.Notes;
-import io.keplerfs.cluster.register.value.HybridClock;
 import io.keplerfs.cluster.register.value.RegisterValue;
 import io.keplerfs.files.format.Manifest;
 import io.keplerfs.files.format.WriteTime;

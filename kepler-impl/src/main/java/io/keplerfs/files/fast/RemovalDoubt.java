@@ -1,5 +1,4 @@
 package io.keplerfs.files.fast;
-import io.keplerfs.files.format.Manifest;
 
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
@@ -9,6 +8,7 @@ import io.keplerfs.cluster.register.value.RegisterValue;
 import io.keplerfs.files.commit.AgreedDate;
 import io.keplerfs.files.format.History;
 import io.keplerfs.files.format.HistoryFormat;
+import io.keplerfs.files.format.Manifest;
 import io.keplerfs.files.format.StoredVersion;
 import io.keplerfs.spi.RegisterKey;
 import java.util.List;
@@ -38,7 +38,8 @@ record RemovalDoubt(
         if (hold.mode() == Hold.Mode.COMPLIANCE && hold.until().toEpochMilli() > date.millis()) {
             return false;
         }
-        long earliestDelivery = HybridClock.stamp(mergedMillis.orElse(Manifest.writtenOf(written).clusterMillis()));
+        long earliestDelivery = HybridClock.stamp(
+                mergedMillis.orElse(Manifest.writtenOf(written).clusterMillis()));
         return mayHideDelete
                 || (HistoryFormat.intactSince(current) >= earliestDelivery
                         && !hasOnlyAncestorsSince(earliestDelivery, current));

@@ -1,6 +1,4 @@
 package io.keplerfs.files.fast;
-import io.keplerfs.files.format.WriteTime;
-import io.keplerfs.files.format.Manifest;
 
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
@@ -12,7 +10,9 @@ import io.keplerfs.cluster.register.Terms;
 import io.keplerfs.cluster.register.value.ChangeFunction;
 import io.keplerfs.cluster.register.value.ChangeResult;
 import io.keplerfs.cluster.register.value.RegisterValue;
+import io.keplerfs.files.format.Manifest;
 import io.keplerfs.files.format.StoredVersion;
+import io.keplerfs.files.format.WriteTime;
 import io.keplerfs.spi.PendingWriteRow;
 import io.keplerfs.spi.RegisterKey;
 import io.keplerfs.values.VersionId;
@@ -122,8 +122,7 @@ final class RepeatedFastWrites {
     /** A write that may have happened gives way to every version that may have followed it, and becomes a conflict. */
     private static ChangeFunction.Decision inDoubt(
             PendingWriteRow write, ChangeFunction.Decision decision, RegisterValue current) {
-        boolean mayHaveFollowed =
-                !current.isNone() && !precedes(current, RegisterValue.decode(write.value()));
+        boolean mayHaveFollowed = !current.isNone() && !precedes(current, RegisterValue.decode(write.value()));
         return mayHaveFollowed && !(decision instanceof ChangeFunction.Keep)
                 ? new ChangeFunction.Refuse("it may have happened before " + current.id())
                 : decision;
@@ -134,7 +133,8 @@ final class RepeatedFastWrites {
         WriteTime written = Manifest.writtenOf(version);
         long marginMillis = write.descendsFrom(version.id()) ? 0 : LostDeletes.CLOCK_MARGIN_MILLIS;
         return !written.isTakenOver()
-                && written.clusterMillis() + marginMillis <= write.id().notBeforeMillis().orElse(0);
+                && written.clusterMillis() + marginMillis
+                        <= write.id().notBeforeMillis().orElse(0);
     }
 
     private static Map.Entry<RegisterKey, VersionId> nameOf(PendingWriteRow pending) {

@@ -156,7 +156,9 @@ final class PathCall {
     private CompletableFuture<FileInfo> requireReady(
             RegisterValue current, CompletableFuture<Boolean> wasKept, long beganMillis) {
         Optional<FileInfo> file = StoredVersion.current(current).map(version -> version.info(register));
-        if (file.isEmpty()) { return decline("it is no file"); }
+        if (file.isEmpty()) {
+            return decline("it is no file");
+        }
         boolean isOlder = current.latestMillis() < beganMillis - CLOCK_MARGIN.toMillis();
         return (isOlder ? wasKept : isDirectoryKept())
                 .thenCompose(isKept -> isKept ? requireSettled(file.get()) : decline("its directory has no marker"));

@@ -1,5 +1,4 @@
 package io.keplerfs.files.fast;
-import org.junit.jupiter.params.provider.CsvSource;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -14,6 +13,7 @@ import java.util.Map;
 import java.util.OptionalLong;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests a delete whose delivery has given way to a version because the ballot of that version is ahead of the time, as after a crash. */
@@ -40,7 +40,8 @@ class LostDeletesTest {
 
     @Test
     void aPutThatHasFollowedTheDeleteIsNoConflictWhateverItsClock() {
-        assertThat(LostDeletes.hasLostNothing(deleteTakenAt(DELETED), version(DELETED - 500, DELETE, false))).isTrue();
+        assertThat(LostDeletes.hasLostNothing(deleteTakenAt(DELETED), version(DELETED - 500, DELETE, false)))
+                .isTrue();
     }
 
     private static RegisterValue deleteTakenAt(long millis) {

@@ -59,7 +59,9 @@ class RepeatsTest {
                         Seeds.count(2),
                         events,
                         MOST_SEEDS,
-                        seed -> Sets.intersection(events, Simulation.check(plans.apply(seed)).world.counts.keySet()));
+                        seed -> Sets.intersection(
+                                events,
+                                Simulation.check(plans.apply(seed)).world.counts.keySet()));
     }
 
     @Test

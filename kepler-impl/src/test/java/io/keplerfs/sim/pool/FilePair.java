@@ -116,7 +116,8 @@ final class FilePair {
     }
 
     String history() {
-        return Stream.concat(calls.stream().map(Call::toString), copies.stream()).collect(Collectors.joining("\n  ", "\n  ", ""));
+        return Stream.concat(calls.stream().map(Call::toString), copies.stream())
+                .collect(Collectors.joining("\n  ", "\n  ", ""));
     }
 
     @Override

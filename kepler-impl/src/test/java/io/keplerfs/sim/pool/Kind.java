@@ -44,7 +44,8 @@ public enum Kind {
 
     /** Whether a {@code Bucket} makes it in one request. */
     boolean isOneRequest() {
-        return appends() || List.of(PUT, CONDITIONAL_PUT, FENCED_PUT, DELETE, COPY, JOIN).contains(this);
+        return appends()
+                || List.of(PUT, CONDITIONAL_PUT, FENCED_PUT, DELETE, COPY, JOIN).contains(this);
     }
 
     /** Whether the new content is built on the old one. */

@@ -1,11 +1,11 @@
 package io.keplerfs.sim.pool;
-import io.keplerfs.base.ids.IdSlots;
 
 import com.google.common.base.Throwables;
 import io.keplerfs.InvalidRequestException;
 import io.keplerfs.KeplerCluster;
 import io.keplerfs.NotFoundException;
 import io.keplerfs.UnavailableException;
+import io.keplerfs.base.ids.IdSlots;
 import io.keplerfs.nio.Intercepted.Killed;
 import io.keplerfs.sim.whole.SimThreads;
 import io.keplerfs.sim.whole.WholeNode;

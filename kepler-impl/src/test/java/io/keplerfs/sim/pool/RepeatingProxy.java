@@ -1,9 +1,9 @@
 package io.keplerfs.sim.pool;
-import io.keplerfs.base.async.CompletionFailures;
 
 import static java.util.concurrent.CompletableFuture.failedFuture;
 
 import io.keplerfs.UnavailableException;
+import io.keplerfs.base.async.CompletionFailures;
 import io.keplerfs.sim.whole.WholeNode;
 import io.keplerfs.sim.whole.World;
 import java.time.Duration;
@@ -55,7 +55,9 @@ final class RepeatingProxy {
         boolean hasMerged = !pool.plan.clusters().contains(pair.home);
         List<WholeNode> nodes = hasMerged ? pool.plan.nodesBeside(request.origin) : pool.plan.nodesOf(pair.home);
         if (hasMerged && pool.plan.isMerging()) {
-            nodes = request.tellsItsAge() && !request.isFast() ? nodes.stream().filter(request.origin::equals).toList() : List.of();
+            nodes = request.tellsItsAge() && !request.isFast()
+                    ? nodes.stream().filter(request.origin::equals).toList()
+                    : List.of();
         }
         if (nodes.isEmpty() || (hasMerged && !request.hasLedger)) {
             return failedFuture(new UnavailableException("the proxy has given up"));
@@ -73,7 +75,12 @@ final class RepeatingProxy {
         return request.sendTo(node, asRetry).whenComplete((result, failure) -> {
             running--;
             pair.copies.add("[%.4f, %.4f] %s gets a %s of %s: %s"
-                    .formatted(sentSeconds, world.loop.nowNanos() / 1e9, node.name(), asRetry ? "retry" : "copy", request.id,
+                    .formatted(
+                            sentSeconds,
+                            world.loop.nowNanos() / 1e9,
+                            node.name(),
+                            asRetry ? "retry" : "copy",
+                            request.id,
                             failure == null ? Request.outcomeIn(result) : CompletionFailures.unwrap(failure)));
         });
     }

@@ -1,19 +1,18 @@
 package io.keplerfs.sim.pool;
-import io.keplerfs.PartInfo;
-import io.keplerfs.FileInfo;
-import io.keplerfs.Durability;
-import io.keplerfs.PartUpload;
-import io.keplerfs.Versions;
 
 import static java.util.concurrent.CompletableFuture.failedFuture;
 
 import io.keplerfs.Bucket;
 import io.keplerfs.DeleteOptions;
+import io.keplerfs.Durability;
+import io.keplerfs.FileInfo;
 import io.keplerfs.ForbiddenException;
 import io.keplerfs.KeplerCluster;
 import io.keplerfs.NotFoundException;
+import io.keplerfs.PartUpload;
 import io.keplerfs.PreconditionFailedException;
 import io.keplerfs.PutOptions;
+import io.keplerfs.Versions;
 import io.keplerfs.base.async.ClientRequest;
 import io.keplerfs.base.async.CompletionFailures;
 import io.keplerfs.base.async.Patience;
@@ -75,12 +74,7 @@ final class Request {
      * @param ids gives the id of a write whose caller has chosen none
      */
     static Optional<Request> of(
-            Caller sender,
-            int file,
-            Object target,
-            Method method,
-            Object[] arguments,
-            Supplier<VersionId> ids) {
+            Caller sender, int file, Object target, Method method, Object[] arguments, Supplier<VersionId> ids) {
         WholeNode origin = sender.connection.node;
         FilePair pair = sender.pair;
         boolean hasOptions =
@@ -204,11 +198,18 @@ final class Request {
         String told = failure == null ? describe(value) : failure.getClass().getSimpleName();
         if (answer == null) {
             answer = told;
-        } else if (hasLedger ) {
+        } else if (hasLedger) {
             pool.world.count("second answer");
             if (!answer.equals(told)) {
                 pair.otherAnswers.add("%s as %s got '%s', and at %.4f through %s '%s' %s"
-                        .formatted(name(), id, answer, pool.world.loop.nowNanos() / 1e9, node.name(), told, Objects.toString(failure, "")));
+                        .formatted(
+                                name(),
+                                id,
+                                answer,
+                                pool.world.loop.nowNanos() / 1e9,
+                                node.name(),
+                                told,
+                                Objects.toString(failure, "")));
             }
         }
     }
@@ -222,7 +223,8 @@ final class Request {
     static String outcomeIn(@Nullable Object value) {
         if (value instanceof FileInfo file) {
             return "version %s of %d bytes at %s%s"
-                    .formatted(file.version(), file.sizeBytes(), file.modifiedAt(), file.versioned() ? ", versioned" : "");
+                    .formatted(
+                            file.version(), file.sizeBytes(), file.modifiedAt(), file.versioned() ? ", versioned" : "");
         } else if (value instanceof Optional<?> removed) {
             return removed.isPresent() ? "removed" : "no such version";
         }

@@ -96,7 +96,10 @@ final class Retries {
                 }
             } catch (KeplerException refused) {
                 // At level 6, one of two requests that run at the same time can miss its source.
-                boolean mayStillSucceed = !call.hasLedger && overlaps && WITH_SOURCE.contains(call.kind) && refused instanceof NotFoundException;
+                boolean mayStillSucceed = !call.hasLedger
+                        && overlaps
+                        && WITH_SOURCE.contains(call.kind)
+                        && refused instanceof NotFoundException;
                 if (!mayStillSucceed && !caller.pair.isDestroyed(caller.pool.plan) && !caller.hasEnded()) {
                     throw refused;
                 }

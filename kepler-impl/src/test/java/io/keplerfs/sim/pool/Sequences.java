@@ -1,24 +1,23 @@
 package io.keplerfs.sim.pool;
-import org.jspecify.annotations.Nullable;
-import java.util.function.Supplier;
-import java.util.concurrent.CompletableFuture;
-import java.util.UUID;
-import java.util.Iterator;
-import io.keplerfs.sim.whole.WholeNode;
-import io.keplerfs.base.ids.SlotId;
 
 import io.keplerfs.UnavailableException;
+import io.keplerfs.base.ids.SlotId;
 import io.keplerfs.sim.pool.Call.Seen;
-
+import io.keplerfs.sim.whole.WholeNode;
 import io.keplerfs.sim.whole.World;
 import io.keplerfs.values.VersionId;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Iterator;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /** Makes the calls in a row that random meetings rarely make. {@link FileModel} judges them like all others. Its methods block. */
 final class Sequences {
@@ -85,7 +84,8 @@ final class Sequences {
         for (int left = OLD_WRITES; left > 0; left--) {
             old.addAll(writeAndKeep(draw(WITH_ID), ids));
         }
-        Supplier<VersionId> others = () -> hasSlots ? SlotId.first(world.random.nextLong()).at(nowMillis()) : withoutSlot(nowMillis());
+        Supplier<VersionId> others =
+                () -> hasSlots ? SlotId.first(world.random.nextLong()).at(nowMillis()) : withoutSlot(nowMillis());
         long written = writeMany(world.oneIn(4) ? Optional.empty() : Optional.of(others));
         sendAgain(old, written > REMEMBERED_WRITES ? "after more than 128 writes" : "after up to 128 writes");
     }
@@ -123,7 +123,6 @@ final class Sequences {
             newCaller().change(Kind.DELETE, 0);
         }
         sendAgain(old, "on a new file");
-        
     }
 
     private void sendAgain(List<Request> old, String when) throws UnavailableException {
@@ -144,7 +143,10 @@ final class Sequences {
 
     /** The ids of a client whose clock jumps. */
     private Supplier<VersionId> ofOneSlot() {
-        Iterator<SlotId> slot = Stream.iterate(SlotId.first(world.random.nextLong()), last -> last.next().orElseThrow()).iterator();
+        Iterator<SlotId> slot = Stream.iterate(
+                        SlotId.first(world.random.nextLong()),
+                        last -> last.next().orElseThrow())
+                .iterator();
         return () -> slot.next().at(skewedMillis());
     }
 
@@ -169,7 +171,10 @@ final class Sequences {
         Call write = pair.calls.get(pair.calls.size() - 1);
         boolean mayRepeat = !kind.isFast()
                 || write.hasLedger
-                || caller.read(0).map(Seen::version).filter(id -> id.equals(write.version)).isPresent();
+                || caller.read(0)
+                        .map(Seen::version)
+                        .filter(id -> id.equals(write.version))
+                        .isPresent();
         return mayRepeat ? kept : List.of();
     }
 

@@ -1,9 +1,9 @@
 package io.keplerfs.sim.workloads;
-import io.keplerfs.base.wire.FormatLevel;
 
 import io.keplerfs.BucketSettings;
 import io.keplerfs.BucketSettings.Versioning;
 import io.keplerfs.NotFoundException;
+import io.keplerfs.base.wire.FormatLevel;
 import io.keplerfs.cluster.register.value.RegisterValue;
 import io.keplerfs.files.format.Manifest;
 import io.keplerfs.sim.backups.MirrorWorkload;
@@ -148,8 +148,11 @@ public final class PlannedPool implements Surroundings {
                 && run.owners().stream()
                         .anyMatch(node -> !node.isServing()
                                 || node.isHandingOver()
-                                || Simulation.clusterOf(node).filter(run.invariants::hasEnded).isPresent()
-                                || (node.formerCluster().isPresent() && !Losses.pendingOf(node).isEmpty()));
+                                || Simulation.clusterOf(node)
+                                        .filter(run.invariants::hasEnded)
+                                        .isPresent()
+                                || (node.formerCluster().isPresent()
+                                        && !Losses.pendingOf(node).isEmpty()));
     }
 
     @Override

@@ -1,7 +1,7 @@
 package io.keplerfs.cluster.register.value;
-import io.keplerfs.base.ids.InvocationIds;
 
 import io.keplerfs.base.async.ClientRequest;
+import io.keplerfs.base.ids.InvocationIds;
 import io.keplerfs.base.ids.SlotId;
 import io.keplerfs.base.wire.MalformedMessageException;
 import io.keplerfs.base.wire.WireReader;
@@ -12,7 +12,6 @@ import java.util.Arrays;
 import java.util.BitSet;
 import java.util.Comparator;
 import java.util.HashMap;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -117,7 +116,10 @@ public record Ledger(List<Entry> entries, long slotHorizonMillis, long otherHori
     /** The attempt of the same call of an S3 client that has an entry. */
     public Optional<VersionId> otherAttemptOf(VersionId id) {
         return InvocationIds.isOne(id)
-                ? entries.stream().map(Entry::id).filter(other -> !other.equals(id) && InvocationIds.areOfOneCall(id, other)).findFirst()
+                ? entries.stream()
+                        .map(Entry::id)
+                        .filter(other -> !other.equals(id) && InvocationIds.areOfOneCall(id, other))
+                        .findFirst()
                 : Optional.empty();
     }
 

@@ -1,7 +1,7 @@
 package io.keplerfs.cluster.register.value;
-import io.keplerfs.base.ids.InvocationIds;
 
 import io.keplerfs.base.async.ClientRequest;
+import io.keplerfs.base.ids.InvocationIds;
 import io.keplerfs.base.wire.WireReader;
 import io.keplerfs.base.wire.WireWriter;
 import io.keplerfs.values.VersionId;
@@ -87,9 +87,9 @@ public record WriteRequest(VersionId id, long notBeforeMillis, long timeMillis, 
         return new WriteRequest(id, notBeforeMillis, timeMillis, 0, isStep);
     }
 
-/** Whether it can arrive more than once. The ledger then also keeps an outcome that has changed nothing. */
-public boolean isRepeatable() {
-    return !isOnlyCopy() || InvocationIds.isOne(id);
+    /** Whether it can arrive more than once. The ledger then also keeps an outcome that has changed nothing. */
+    public boolean isRepeatable() {
+        return !isOnlyCopy() || InvocationIds.isOne(id);
     }
 
     /** Whether nobody else can send its id. The attempts of an S3 client have different ids, so the horizon does not concern them. */

@@ -29,7 +29,13 @@ public record Invocation(Call call, String key, String step) {
 
     /** A client that sends one id with different requests must not get the outcome of another one. */
     private static final List<String> OF_CALL = List.of(
-            ID, "Content-Length", "Content-MD5", "x-amz-content-sha256", "x-amz-copy-source", "If-Match", "If-None-Match");
+            ID,
+            "Content-Length",
+            "Content-MD5",
+            "x-amz-content-sha256",
+            "x-amz-copy-source",
+            "If-Match",
+            "If-None-Match");
 
     /** The write of the key in the path. */
     public static Invocation of(Call call, String step) {

@@ -1,5 +1,4 @@
 package io.keplerfs.gateway.s3.multipart;
-import io.keplerfs.gateway.s3.call.Invocation;
 
 import static java.util.concurrent.CompletableFuture.failedFuture;
 
@@ -13,6 +12,7 @@ import io.keplerfs.PartInfo;
 import io.keplerfs.PutOptions;
 import io.keplerfs.base.async.CompletionFailures;
 import io.keplerfs.gateway.s3.call.Call;
+import io.keplerfs.gateway.s3.call.Invocation;
 import io.keplerfs.gateway.s3.call.RepeatedWrite;
 import io.keplerfs.gateway.s3.checksum.Checksum;
 import io.keplerfs.gateway.s3.checksum.ETag;
@@ -95,7 +95,10 @@ public final class MultipartCompletion {
                 .withTag(chosen.etag().orElseThrow());
         List<PartChoice> choices = parts.stream().map(PartInfo::choice).toList();
         PutOptions options = conditions.withNotes(notes);
-        return RepeatedWrite.put(Invocation.of(call, "completion"), options, attempt -> upload.handle().completeAsync(choices, attempt))
+        return RepeatedWrite.put(
+                        Invocation.of(call, "completion"),
+                        options,
+                        attempt -> upload.handle().completeAsync(choices, attempt))
                 .exceptionallyCompose(Failures.as(
                         InvalidRequestException.class,
                         S3Error.INVALID_PART,

@@ -1,5 +1,4 @@
 package io.keplerfs.gateway.s3.object;
-import io.keplerfs.gateway.s3.call.Invocation;
 
 import io.keplerfs.FileInfo;
 import io.keplerfs.NotFoundException;
@@ -7,6 +6,7 @@ import io.keplerfs.Notes;
 import io.keplerfs.PutOptions;
 import io.keplerfs.base.rules.BucketRules;
 import io.keplerfs.gateway.s3.call.Call;
+import io.keplerfs.gateway.s3.call.Invocation;
 import io.keplerfs.gateway.s3.call.RepeatedWrite;
 import io.keplerfs.gateway.s3.encryption.Encryption;
 import io.keplerfs.gateway.s3.permission.AccessNotes;
@@ -80,7 +80,8 @@ public record NewObject(String contentType, Map<String, String> metadata, Notes 
             Call call, PutOptions conditions, InputStream content, Supplier<ContentHashes> hashes) {
         return Invocation.of(call, PUT)
                 .namedOrRetried(addTo(conditions).withNotesAtEnd(() -> notesWith(hashes.get())))
-                .thenCompose(options -> call.bucket().putAsync(call.request().key(), encryption.encrypt(content, Encryption.WHOLE), options))
+                .thenCompose(options -> call.bucket()
+                        .putAsync(call.request().key(), encryption.encrypt(content, Encryption.WHOLE), options))
                 .exceptionallyCompose(explain(call));
     }
 

@@ -1,5 +1,4 @@
 package io.keplerfs.gateway.s3.object;
-import io.keplerfs.gateway.s3.call.Invocation;
 
 import static java.util.concurrent.CompletableFuture.failedFuture;
 
@@ -9,6 +8,7 @@ import io.keplerfs.Notes;
 import io.keplerfs.Piece;
 import io.keplerfs.PutOptions;
 import io.keplerfs.gateway.s3.call.Call;
+import io.keplerfs.gateway.s3.call.Invocation;
 import io.keplerfs.gateway.s3.call.RepeatedWrite;
 import io.keplerfs.gateway.s3.checksum.Checksum;
 import io.keplerfs.gateway.s3.checksum.ChecksumAlgorithm;
@@ -165,7 +165,9 @@ public final class ObjectCopy {
         Invocation invocation = Invocation.of(call, "join");
         return RepeatedWrite.put(
                         invocation,
-                        invocation.named(target.withNotes(notes).withEncryption(encryption).addTo(conditions)),
+                        invocation.named(target.withNotes(notes)
+                                .withEncryption(encryption)
+                                .addTo(conditions)),
                         options -> call.bucket().joinAsync(request.key(), List.of(Piece.of(source.info())), options))
                 .exceptionallyCompose(Writes.explainCondition(call));
     }

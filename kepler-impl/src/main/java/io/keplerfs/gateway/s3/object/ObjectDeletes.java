@@ -1,5 +1,4 @@
 package io.keplerfs.gateway.s3.object;
-import io.keplerfs.gateway.s3.call.Invocation;
 
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
@@ -11,6 +10,7 @@ import io.keplerfs.FileVersion;
 import io.keplerfs.NotFoundException;
 import io.keplerfs.gateway.s3.bucket.BucketVersioning;
 import io.keplerfs.gateway.s3.call.Call;
+import io.keplerfs.gateway.s3.call.Invocation;
 import io.keplerfs.gateway.s3.call.RepeatedWrite;
 import io.keplerfs.gateway.s3.checksum.ETag;
 import io.keplerfs.gateway.s3.encryption.Encryption;
@@ -174,7 +174,10 @@ public final class ObjectDeletes {
         if (target.comparesMore || (target.etag.isPresent() && target.versionId.isPresent())) {
             throw S3Error.NOT_IMPLEMENTED.because("a delete can only compare the ETag of the current version");
         }
-        DeleteOptions any = target.in(call).newId().map(DeleteOptions.defaults()::withVersion).orElse(DeleteOptions.defaults());
+        DeleteOptions any = target.in(call)
+                .newId()
+                .map(DeleteOptions.defaults()::withVersion)
+                .orElse(DeleteOptions.defaults());
         if (target.versionId.isPresent()) {
             return Deletion.ofVersion(target.key, BucketVersioning.parseId(target.versionId.get()))
                     .withOptions(call.permissions().bypassesGovernance(target.key) ? any.withHoldOverridden() : any);
@@ -183,7 +186,8 @@ public final class ObjectDeletes {
                 .map(ETag::toTag)
                 .map(tag -> tag.equals("*") ? any.withIfPresent() : any.withIfTag(tag))
                 .orElse(any);
-        boolean needsId = any.version().isEmpty() && call.bucketInfo().settings().versioning() == BucketSettings.Versioning.ON;
+        boolean needsId =
+                any.version().isEmpty() && call.bucketInfo().settings().versioning() == BucketSettings.Versioning.ON;
         return Deletion.of(target.key)
                 .withOptions(needsId ? options.withVersion(call.context().newVersionId()) : options);
     }
@@ -192,7 +196,7 @@ public final class ObjectDeletes {
     private static CompletableFuture<Optional<String>> finish(
             Call call, Target target, Deletion deletion, CompletableFuture<DeleteResult> first) {
         return RepeatedWrite.delete(
- target.in(call),
+                        target.in(call),
                         deletion.options(),
                         attempt -> (attempt.isRetry()
                                         ? deletion.withOptions(attempt).sendTo(call.bucket())

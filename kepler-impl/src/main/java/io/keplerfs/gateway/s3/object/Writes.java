@@ -1,5 +1,4 @@
 package io.keplerfs.gateway.s3.object;
-import io.keplerfs.gateway.s3.call.Invocation;
 
 import static java.util.concurrent.CompletableFuture.completedFuture;
 import static java.util.concurrent.CompletableFuture.failedFuture;
@@ -10,6 +9,7 @@ import io.keplerfs.PutOptions;
 import io.keplerfs.gateway.s3.bucket.BucketLifecycle;
 import io.keplerfs.gateway.s3.bucket.BucketVersioning;
 import io.keplerfs.gateway.s3.call.Call;
+import io.keplerfs.gateway.s3.call.Invocation;
 import io.keplerfs.gateway.s3.checksum.ETag;
 import io.keplerfs.gateway.s3.encryption.Encryption;
 import io.keplerfs.gateway.s3.protocol.Failures;
@@ -55,7 +55,9 @@ public final class Writes {
     /** Saves a client that waits for 100 Continue from sending a large body in vain. Completes with true, or fails. */
     static CompletableFuture<Boolean> checkEarly(Call call, PutOptions conditions) {
         // The object that fails the condition of a retry may be that of its first attempt.
-        if (!call.request().hasHeader("Expect") || conditions.equals(PutOptions.defaults()) || Invocation.mayBeRetry(call.request())) {
+        if (!call.request().hasHeader("Expect")
+                || conditions.equals(PutOptions.defaults())
+                || Invocation.mayBeRetry(call.request())) {
             return completedFuture(true);
         }
         return call.bucket().findAsync(call.request().key()).thenApply(present -> {

@@ -90,8 +90,15 @@ class LedgerTest {
     @Test
     void aValueKeepsItsLedgerInTheseBytes() {
         VersionId id = VersionId.notBefore(NOW, 1);
-        Ledger ledger = new Ledger(List.of(new Entry(new VersionId(new UUID(7, 8)), 5, Verdict.REFUSED), new Entry(id, NOW, Verdict.DONE, new byte[] {9})), 1, 2);
-        byte[] bytes = RegisterValue.first(id, 3, new ChangeFunction.Write(new byte[] {4}, false, 0, List.of(), 6)).withLedger(ledger).encode();
+        Ledger ledger = new Ledger(
+                List.of(
+                        new Entry(new VersionId(new UUID(7, 8)), 5, Verdict.REFUSED),
+                        new Entry(id, NOW, Verdict.DONE, new byte[] {9})),
+                1,
+                2);
+        byte[] bytes = RegisterValue.first(id, 3, new ChangeFunction.Write(new byte[] {4}, false, 0, List.of(), 6))
+                .withLedger(ledger)
+                .encode();
 
         assertThat(HexFormat.of().formatHex(bytes))
                 .isEqualTo("0128" + id + "0000000000000003" + "0000000000000000" + "0000000000000006" + "00" + "19"
