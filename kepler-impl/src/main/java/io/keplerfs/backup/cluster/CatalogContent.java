@@ -5,14 +5,12 @@ import com.google.common.hash.Hashing;
 import io.keplerfs.BucketInfo;
 import io.keplerfs.KeplerException;
 import io.keplerfs.Waiting;
-import io.keplerfs.admin.AccessKeys;
 import io.keplerfs.admin.MirrorOptions;
 import io.keplerfs.admin.Quota;
-import io.keplerfs.backup.config.ClusterConfig;
 import io.keplerfs.backup.config.ClusterConfig.BucketConfig;
 import io.keplerfs.backup.config.ClusterConfig.Follower;
 import io.keplerfs.backup.config.ConfigJson;
-import io.keplerfs.backup.config.SealedKeys;
+import io.keplerfs.backup.config.SavedKeys;
 import io.keplerfs.base.notes.FollowRule;
 import io.keplerfs.base.notes.ReservedNotes;
 import io.keplerfs.restore.RestorePlan;
@@ -30,10 +28,7 @@ import java.util.stream.Stream;
  * @param whole the same buckets with all their notes
  */
 record CatalogContent(
-        Map<String, BucketConfig> buckets,
-        Map<String, BucketInfo> whole,
-        List<AccessKeys.Created> keys,
-        List<String> ownerTags) {
+        Map<String, BucketConfig> buckets, Map<String, BucketInfo> whole, SavedKeys keys, List<String> ownerTags) {
 
     static CatalogContent read(BackupPlan plan, Target target, BackupEnvironment environment) throws KeplerException {
         Map<String, BucketConfig> buckets = new TreeMap<>();
@@ -48,7 +43,7 @@ record CatalogContent(
                 buckets.put(info.name(), configOf(info, listed.getValue(), target));
             });
         }
-        return new CatalogContent(buckets, whole, ClusterConfig.keysOf(environment.cluster()), plan.ownerTags());
+        return new CatalogContent(buckets, whole, SavedKeys.of(environment.cluster()), plan.ownerTags());
     }
 
     private static BucketConfig configOf(BucketInfo info, Quota quota, Target target) {
@@ -76,7 +71,7 @@ record CatalogContent(
     String digest() {
         Hasher hash = Hashing.sha256().newHasher();
         buckets.values().forEach(bucket -> hash.putBytes(ConfigJson.BUCKET.bytes(bucket)));
-        return hash.putUnencodedChars(SealedKeys.textOf(keys))
+        return hash.putUnencodedChars(keys.text())
                 .putUnencodedChars(ownerTags.toString())
                 .hash()
                 .toString();

@@ -10,6 +10,7 @@ import io.keplerfs.admin.MirrorOptions;
 import io.keplerfs.backup.cluster.BackupHome.Seen;
 import io.keplerfs.backup.cluster.BackupState.Listed;
 import io.keplerfs.backup.cluster.BackupState.Renewal;
+import io.keplerfs.backup.config.SavedKeys;
 import io.keplerfs.backup.config.SealedKeys;
 import io.keplerfs.backup.mirror.MirrorRuns;
 import io.keplerfs.backup.mirror.MirrorTrial;
@@ -271,8 +272,8 @@ record CatalogUpdate(BackupPlan plan, BackupEnvironment environment, OwnCluster 
         boolean hasKeys = present.ownerTags().equals(content.ownerTags())
                 && present.keys()
                         .open(secrets)
-                        .map(SealedKeys::textOf)
-                        .equals(Optional.of(SealedKeys.textOf(content.keys())));
+                        .map(SavedKeys::text)
+                        .equals(Optional.of(content.keys().text()));
         Catalog next = present.with(placement.entries())
                 .provedBy(
                         content.ownerTags(),

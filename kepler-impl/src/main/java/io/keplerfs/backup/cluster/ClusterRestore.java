@@ -3,11 +3,10 @@ package io.keplerfs.backup.cluster;
 import io.keplerfs.InvalidRequestException;
 import io.keplerfs.KeplerException;
 import io.keplerfs.NotFoundException;
-import io.keplerfs.admin.AccessKeys;
 import io.keplerfs.admin.ClusterAdmin;
 import io.keplerfs.admin.MirrorOptions;
 import io.keplerfs.backup.config.ClusterConfig;
-import io.keplerfs.backup.config.SealedKeys;
+import io.keplerfs.backup.config.SavedKeys;
 import io.keplerfs.backup.restore.SiteCopy;
 import io.keplerfs.backup.restore.SiteCopy.Layer;
 import io.keplerfs.backup.site.SiteKeys;
@@ -102,14 +101,14 @@ final class ClusterRestore {
 
     /** It comes before the files, so that no other cluster writes or restores the backup meanwhile. */
     private void adopt(BackupHome.Seen backup) throws IOException {
-        List<AccessKeys.Created> keys = backup.catalog()
+        SavedKeys keys = backup.catalog()
                 .keys()
                 .open(plan.secrets().get())
                 .orElseThrow(() -> new OperatorNeededException("no secret of this cluster opens the access keys in "
                         + SiteKeys.CATALOG + ". Put the previous version of that object back"));
         var unused =
                 CatalogUpdate.of(plan, environment, own).adopt(backup.home().root(), backup.catalog(), backup.etag());
-        SealedKeys.addMissing(keys, environment.cluster());
+        keys.restoreInto(environment.cluster());
     }
 
     /** Before the files, a quota could refuse them, and a webhook would report each one. */

@@ -89,7 +89,7 @@ public record ClusterConfig(
     }
 
     /** The oldest first. */
-    public static List<AccessKeys.Created> keysOf(KeplerCluster cluster) throws KeplerException {
+    static List<AccessKeys.Created> keysOf(KeplerCluster cluster) throws KeplerException {
         return ClusterAdmin.of(cluster).accessKeys().export().stream()
                 .sorted(Comparator.comparing(one -> one.key().createdAt()))
                 .toList();

@@ -12,6 +12,7 @@ import io.keplerfs.admin.MirrorOptions;
 import io.keplerfs.admin.Quota;
 import io.keplerfs.backup.site.SiteKeys;
 import io.keplerfs.cluster.view.release.Release;
+import io.keplerfs.files.EmbeddedCluster;
 import io.keplerfs.sim.platform.InstanceBackup.Settings;
 import io.keplerfs.sim.platform.PlatformPlan.Step;
 import io.keplerfs.sim.whole.OldFormats;
@@ -111,6 +112,25 @@ class BackupCatalogTest {
             assertThat(BackupCatalogTest.<byte[]>atTarget(run, copies -> copies.get(SiteKeys.CATALOG)))
                     .asString()
                     .doesNotContain("made-up-secret");
+        });
+    }
+
+    /** The settings of a node ask this before they create their initial key. */
+    @Test
+    void aRemovedKeyCountsAsRemovedAfterARestore() {
+        PlatformRun.check(temporary(), run -> {
+            CatalogScenes scenes = new CatalogScenes(run);
+            addReportsAndAKey(run);
+            Instance old = run.platform.wanted().get(0);
+            old.await(old.serve(cluster ->
+                    cluster.admin().accessKeys().removeAsync("reporter").thenApply(removed -> true)));
+
+            scenes.recreateAndCompare();
+
+            Instance restored = run.platform.wanted().get(0);
+            EmbeddedCluster embedded = (EmbeddedCluster) restored.cluster();
+            assertThat(restored.await(embedded.wasKeyRemoved("reporter", Duration.ofSeconds(5))))
+                    .isTrue();
         });
     }
 
