@@ -221,7 +221,14 @@ final class SweepSchedule {
         }
         if (isLasting && !loggedFailure.equals(failure.getClass().getName())) {
             loggedFailure = failure.getClass().getName();
-            log.log(Level.WARNING, "no sweep of " + settings.path() + " can run: " + failure);
+            if (failure instanceof UnavailableException) {
+                // The cluster reports an outage itself, and a restore is no failure.
+                log.log(
+                        Level.INFO,
+                        "the sweeps of " + settings.path() + " wait for the cluster: " + failure.getMessage());
+            } else {
+                log.log(Level.WARNING, "no sweep of " + settings.path() + " can run: " + failure);
+            }
         }
         return isLasting ? LOOK_EVERY : Duration.ofSeconds(2);
     }

@@ -471,7 +471,7 @@ public final class Settings {
                 throw new IllegalArgumentException(
                         (meant.size() > 1 ? "commas separate secrets, and one of them" : "the cluster secret")
                                 + " is weak: " + Secrets.weakness(secret).orElseThrow()
-                                + ". 'kepler keys new' prints a strong one");
+                                + ". 'openssl rand -hex 20' prints a strong one");
             }
         }
         var unused = new Keyring(meant); // refuses too many, and equal ones
@@ -504,7 +504,7 @@ public final class Settings {
         String secret = SecretText.single(given);
         if (!secret.matches("[!-~]{16,128}")) {
             throw new IllegalArgumentException("the secret of an access key has 16 to 128 printable ASCII characters, "
-                    + "without spaces. 'kepler keys new' prints a strong one");
+                    + "without spaces. 'openssl rand -hex 20' prints a strong one");
         }
         return secret;
     }

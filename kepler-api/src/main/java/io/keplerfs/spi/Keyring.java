@@ -66,7 +66,7 @@ public record Keyring(List<String> secrets) {
         return secrets.stream()
                 .flatMap(secret -> Secrets.weakness(secret)
                         .map(why -> "cluster secret " + fingerprint(secret) + " is weak: " + why
-                                + ". 'kepler keys new' prints a strong one")
+                                + ". 'openssl rand -hex 20' prints a strong one")
                         .stream())
                 .findFirst();
     }

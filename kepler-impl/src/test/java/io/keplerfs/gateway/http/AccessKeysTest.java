@@ -281,7 +281,7 @@ class AccessKeysTest {
         KeplerOptions.Builder options =
                 KeplerOptions.inMemory("n0", InMemoryNetwork.create()).clusterSecret(weak);
         assertThatThrownBy(() -> KeplerNode.start(options.build()))
-                .hasMessageContaining("kepler keys new")
+                .hasMessageContaining("openssl rand")
                 .hasMessageNotContaining(weak);
         try (KeplerNode seed = KeplerNode.start(
                 options.seeds("127.0.0.1:4000").expectedNodes(1).build())) {
