@@ -71,6 +71,7 @@
     <jimfs.version>1.3.2</jimfs.version>
     <bouncycastle.version>1.87</bouncycastle.version>
     <hibernate.version>6.6.59.Final</hibernate.version>
+    <envers.version>6.6.53.Final</envers.version>
     <h2.version>2.6.260</h2.version>
     <postgresql.version>42.7.15</postgresql.version>
     <mariadb.version>4.0.0</mariadb.version>

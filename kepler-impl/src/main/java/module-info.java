@@ -38,7 +38,9 @@ module io.keplerfs.impl {
     requires static spring.boot.health;
     requires static spring.context;
     requires static spring.core;
+    requires static spring.jdbc;
     requires static spring.orm;
+    requires static spring.test;
     requires static spring.tx;
     requires static spring.web;
 

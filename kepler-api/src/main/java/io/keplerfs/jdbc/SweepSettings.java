@@ -36,6 +36,11 @@ record SweepSettings(
         this(cluster, UploadPath.parse(path), keys, query, "", Duration.ofDays(1), Duration.ofDays(30), false);
     }
 
+    SweepSettings withFurtherQuery(KeyQuery more, String text) {
+        return new SweepSettings(
+                cluster, path, new JoinedKeys(keys, more), query + "\n;" + text, revision, after, keep, trustsKeys);
+    }
+
     SweepSettings withRevision(String value) {
         return new SweepSettings(cluster, path, keys, query, value, after, keep, trustsKeys);
     }

@@ -107,6 +107,17 @@ public final class UploadSweeper implements AutoCloseable {
     }
 
     /**
+     * Returns a new sweeper that also takes keys from this query, which may go to another database. That begins an empty ledger. The queries
+     * run one after the other, so prefer one with {@code UNION ALL} if keys move between their tables.
+     *
+     * @throws IllegalArgumentException if the query is malformed
+     */
+    public UploadSweeper withFurtherQuery(DataSource database, String query) {
+        requireUnstarted();
+        return new UploadSweeper(settings.withFurtherQuery(new KeyQuery(database, query), query.strip()));
+    }
+
+    /**
      * Returns a new sweeper with another age at which a file can count as unused. That is also the time between two sweeps. It must be
      * longer than any wait between storing a file and committing its row.
      *
@@ -164,9 +175,7 @@ public final class UploadSweeper implements AutoCloseable {
     public synchronized UploadSweeper start() {
         requireUnstarted();
         requireAllRows();
-        if (settings.keys() instanceof KeyQuery query) {
-            check(query);
-        }
+        JoinedKeys.queriesOf(settings.keys()).forEach(this::check);
         registration = SweptPath.sweep(settings.cluster(), settings.path(), new ForTemplates());
         var unused = begin(this::sweepRegularly);
         return this;

@@ -31,9 +31,9 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
-import org.springframework.beans.factory.support.StaticListableBeanFactory;
 import picocli.CommandLine;
 
 /** Asks today's product for its names outside Java. Routes and metrics come from a running cluster. */
@@ -175,9 +175,7 @@ final class ProductNames implements AutoCloseable {
         }
         try (UploadSweeper sweeper = UploadSweeper.of(node.cluster(), "box/uploads/", Stream::empty)) {
             SimpleMeterRegistry registry = new SimpleMeterRegistry();
-            new SweepMeters(new StaticListableBeanFactory(Map.of("sweeper", sweeper))
-                            .getBeanProvider(UploadSweeper.class))
-                    .bindTo(registry);
+            new SweepMeters(() -> CompletableFuture.completedStage(List.of(sweeper))).bindTo(registry);
             registry.forEachMeter(meter -> names.add(meter.getId().getName()));
         }
         return Set.copyOf(names);

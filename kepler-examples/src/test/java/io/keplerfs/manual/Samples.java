@@ -68,6 +68,8 @@ final class Samples {
             import org.springframework.test.annotation.DirtiesContext; import org.springframework.test.context.*;
             import org.springframework.transaction.annotation.*; import org.springframework.web.bind.annotation.*;
             import org.springframework.web.multipart.MultipartFile; import io.minio.MinioClient;
+            import jakarta.persistence.ElementCollection; import jakarta.persistence.Entity; import jakarta.persistence.EntityManager;
+            import jakarta.persistence.GeneratedValue; import jakarta.persistence.Id; import org.springframework.core.io.ByteArrayResource;
             import software.amazon.awssdk.auth.credentials.AwsBasicCredentials; import software.amazon.awssdk.core.sync.RequestBody;
             import software.amazon.awssdk.regions.Region; import software.amazon.awssdk.services.s3.S3Client;
             """.replace('\n', ' ');

@@ -22,6 +22,7 @@ import io.keplerfs.junit.S3Access;
 import io.keplerfs.nio.KeplerFileSystems;
 import io.keplerfs.spring.KeplerAutoConfiguration;
 import io.keplerfs.values.Target;
+import jakarta.persistence.EntityManager;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -59,6 +60,11 @@ import org.junit.platform.launcher.listeners.SummaryGeneratingListener;
 import org.springframework.boot.autoconfigure.AutoConfigurations;
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
 import org.springframework.jdbc.datasource.DriverManagerDataSource;
+import org.springframework.orm.jpa.JpaTransactionManager;
+import org.springframework.orm.jpa.LocalContainerEntityManagerFactoryBean;
+import org.springframework.orm.jpa.SharedEntityManagerCreator;
+import org.springframework.orm.jpa.persistenceunit.PersistenceManagedTypes;
+import org.springframework.orm.jpa.vendor.HibernateJpaVendorAdapter;
 
 /**
  * What the text around a sample takes for granted: a node with some files, a database, local files and an S3 server. Each sample
@@ -162,6 +168,23 @@ public abstract class Stage {
     }
 
     protected abstract void sample() throws Exception;
+
+    /** An application with Hibernate, which creates the table of this entity. */
+    protected final ApplicationContextRunner withEntity(Class<?> entity) {
+        LocalContainerEntityManagerFactoryBean unit = new LocalContainerEntityManagerFactoryBean();
+        unit.setDataSource(database);
+        unit.setJpaVendorAdapter(new HibernateJpaVendorAdapter());
+        unit.setManagedTypes(PersistenceManagedTypes.of(entity.getName()));
+        unit.setJpaPropertyMap(Map.of("hibernate.hbm2ddl.auto", "create-only"));
+        return application()
+                .withBean("unit", LocalContainerEntityManagerFactoryBean.class, () -> unit)
+                .withBean(JpaTransactionManager.class, () -> new JpaTransactionManager(unit.getObject()))
+                .withBean(
+                        "entities",
+                        EntityManager.class,
+                        () -> SharedEntityManagerCreator.createSharedEntityManager(unit.getObject()),
+                        definition -> definition.setDependsOn("unit"));
+    }
 
     /** Runs the sample. Returns what it has printed and shown, and what it has changed in the cluster. */
     final String play() throws Exception {

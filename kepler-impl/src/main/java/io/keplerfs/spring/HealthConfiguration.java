@@ -28,10 +28,15 @@ final class HealthConfiguration {
     }
 
     private static Supplier<HealthReport> readiness(
-            ObjectProvider<KeplerNode> nodes, KeplerCluster cluster, Provisioning buckets, UploadSweeps sweeps) {
+            ObjectProvider<KeplerNode> nodes,
+            KeplerCluster cluster,
+            Provisioning buckets,
+            UploadSweeps sweeps,
+            FileMoves moves) {
         KeplerNode node = nodes.getIfUnique();
         return () -> (node == null ? HealthReport.remote(cluster, buckets) : HealthReport.readiness(node, buckets))
-                .with("uploads", new SweepAnswers(sweeps.byName()).lastSweeps());
+                .with("uploads", new SweepAnswers(sweeps.byName()).lastSweeps())
+                .with("moves", moves.progress());
     }
 
     @Configuration(proxyBeanMethods = false)
@@ -40,8 +45,12 @@ final class HealthConfiguration {
         @Bean
         @ConditionalOnMissingBean(name = "keplerHealthIndicator")
         org.springframework.boot.actuate.health.HealthIndicator keplerHealthIndicator(
-                ObjectProvider<KeplerNode> nodes, KeplerCluster cluster, Provisioning buckets, UploadSweeps sweeps) {
-            return indicator(readiness(nodes, cluster, buckets, sweeps));
+                ObjectProvider<KeplerNode> nodes,
+                KeplerCluster cluster,
+                Provisioning buckets,
+                UploadSweeps sweeps,
+                FileMoves moves) {
+            return indicator(readiness(nodes, cluster, buckets, sweeps, moves));
         }
 
         @Bean
@@ -68,8 +77,12 @@ final class HealthConfiguration {
         @Bean
         @ConditionalOnMissingBean(name = "keplerHealthIndicator")
         org.springframework.boot.health.contributor.HealthIndicator keplerHealthIndicator(
-                ObjectProvider<KeplerNode> nodes, KeplerCluster cluster, Provisioning buckets, UploadSweeps sweeps) {
-            return indicator(readiness(nodes, cluster, buckets, sweeps));
+                ObjectProvider<KeplerNode> nodes,
+                KeplerCluster cluster,
+                Provisioning buckets,
+                UploadSweeps sweeps,
+                FileMoves moves) {
+            return indicator(readiness(nodes, cluster, buckets, sweeps, moves));
         }
 
         @Bean

@@ -5,6 +5,7 @@ import io.keplerfs.KeplerNode;
 import io.keplerfs.KeplerOptions;
 import io.keplerfs.jdbc.JdbcSeeds;
 import io.keplerfs.node.Provisioning;
+import io.keplerfs.spring.testnode.TestNode;
 import io.keplerfs.text.BucketAndKey;
 import io.keplerfs.work.IsolatedThreads;
 import java.time.Duration;
@@ -60,6 +61,7 @@ public final class KeplerAutoConfiguration {
         }
         var unused = properties.buckets(); // refuses a bad name before a node starts
         var unusedRules = properties.expiry();
+        var unusedSwitch = properties.get(TestNode.SWITCH, Boolean.class);
         return properties;
     }
 
@@ -99,7 +101,7 @@ public final class KeplerAutoConfiguration {
         return provisioning;
     }
 
-    private static boolean foundsAlone(KeplerOptions options, KeplerProperties properties) {
+    static boolean foundsAlone(KeplerOptions options, KeplerProperties properties) {
         return options.seeds().isEmpty()
                 && (options.seedProvider().isEmpty() || ignoresDatabase(options, properties))
                 && options.ownsData()

@@ -4,6 +4,7 @@ import io.keplerfs.BucketSettings;
 import io.keplerfs.ExpiryRule;
 import io.keplerfs.settings.Setting;
 import io.keplerfs.settings.Settings;
+import io.keplerfs.spring.testnode.TestNode;
 import io.keplerfs.text.BucketAndKey;
 import io.keplerfs.text.PathText;
 import io.keplerfs.text.SizeText;
@@ -56,12 +57,32 @@ final class KeplerProperties {
 
     private final Environment environment;
     private final Binder binder;
+    private final boolean isForTestNode;
 
     KeplerProperties(Environment environment) {
+        this(environment, TestNode.isInTest(environment) && wantsTestNode(environment));
+    }
+
+    private static boolean wantsTestNode(Environment environment) {
+        return new KeplerProperties(environment, /* isForTestNode= */ false)
+                .getOrDefault(TestNode.SWITCH, Boolean.class);
+    }
+
+    private KeplerProperties(Environment environment, boolean isForTestNode) {
         this.environment = environment;
+        this.isForTestNode = isForTestNode;
         this.binder = new Binder(
-                ConfigurationPropertySources.get(environment),
+                isForTestNode ? TestNode.sources(environment) : ConfigurationPropertySources.get(environment),
                 value -> value instanceof String text ? environment.resolveRequiredPlaceholders(text) : value);
+    }
+
+    /** Whether the properties of the real cluster are left out. See {@link TestNode}. */
+    boolean isForTestNode() {
+        return isForTestNode;
+    }
+
+    boolean isSet(String name) {
+        return get(name, String.class).isPresent();
     }
 
     <T> Optional<T> get(String name, Class<T> type) {

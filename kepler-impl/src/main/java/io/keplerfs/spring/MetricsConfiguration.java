@@ -1,7 +1,6 @@
 package io.keplerfs.spring;
 
 import io.keplerfs.KeplerNode;
-import io.keplerfs.jdbc.UploadSweeper;
 import io.keplerfs.micrometer.KeplerMeters;
 import io.keplerfs.spring.sweeps.SweepMeters;
 import org.springframework.beans.factory.ObjectProvider;
@@ -23,7 +22,7 @@ final class MetricsConfiguration {
     }
 
     @Bean
-    SweepMeters keplerSweepMeters(ObjectProvider<UploadSweeper> sweepers) {
-        return new SweepMeters(sweepers);
+    SweepMeters keplerSweepMeters(ObjectProvider<UploadSweeps> sweeps) {
+        return new SweepMeters(() -> sweeps.getObject().started());
     }
 }

@@ -7,6 +7,7 @@ import io.keplerfs.KeplerOptions;
 import io.keplerfs.node.HostedNode;
 import io.keplerfs.node.WeakSecretException;
 import io.keplerfs.node.host.OptionalLibrary;
+import io.keplerfs.spring.testnode.TestNode;
 import io.keplerfs.values.OnShutdown;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -53,6 +54,7 @@ final class NodeConfiguration {
         customizers.orderedStream().forEach(customizer -> customizer.customize(builder));
         try {
             KeplerOptions options = new PluginBeans(beans).addTo(builder.build());
+            options = properties.isForTestNode() ? TestNode.withFreePorts(options, properties::isSet) : options;
             return NodeProperties.checkLabel(NodeProperties.withStoredLabel(options, environment), environment);
         } catch (IllegalArgumentException contradiction) {
             throw new SetupException(PropertyNames.translate(contradiction), "Correct these properties", contradiction);

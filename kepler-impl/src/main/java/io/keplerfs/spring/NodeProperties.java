@@ -5,6 +5,7 @@ import io.keplerfs.SeedProvider;
 import io.keplerfs.settings.Setting;
 import io.keplerfs.settings.Settings;
 import io.keplerfs.settings.StoredLabel;
+import io.keplerfs.spring.testnode.TestNode;
 import io.keplerfs.text.TimeText;
 import io.keplerfs.text.Words;
 import java.nio.file.Path;
@@ -37,6 +38,9 @@ final class NodeProperties {
         Settings.TOGETHER.forEach(files -> requireAllOrNone(files, properties));
         if (hasBackup(properties)) {
             node.backupBuckets(bucketsOfAllProperties(properties));
+        }
+        if (properties.isForTestNode()) {
+            TestNode.complete(node, properties::isSet, environment);
         }
         return node.targets(properties.targets());
     }

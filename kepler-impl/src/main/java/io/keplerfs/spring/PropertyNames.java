@@ -4,6 +4,7 @@ import com.google.common.base.CaseFormat;
 import io.keplerfs.settings.Setting;
 import io.keplerfs.spring.KeplerProperties.Discovery;
 import io.keplerfs.spring.KeplerProperties.Mode;
+import io.keplerfs.spring.testnode.TestNode;
 import io.keplerfs.text.Words;
 import java.util.List;
 import java.util.Locale;
@@ -76,6 +77,11 @@ final class PropertyNames {
                     Boolean.class,
                     "false",
                     "Whether spans show the keys of files, and the messages of failures"),
+            new Own(
+                    TestNode.SWITCH,
+                    Boolean.class,
+                    "true",
+                    "Whether a Spring test runs a node alone, instead of using the cluster settings of the application"),
             new Own("web.problems", Boolean.class, "true", "Whether unhandled failures become problem details"));
 
     static final List<String> ALL = named(type -> true);

@@ -3,6 +3,7 @@ package io.keplerfs.spring;
 import io.keplerfs.KeplerCluster;
 import io.keplerfs.inner.UploadPath;
 import io.keplerfs.jdbc.UploadSweeper;
+import io.keplerfs.spring.mapping.Attachments.Query;
 import io.keplerfs.text.TimeText;
 import java.time.Duration;
 import java.util.HashSet;
@@ -14,17 +15,17 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.Function;
-import javax.sql.DataSource;
 
 /**
  * Reads one entry of {@code kepler.uploads}.
  *
  * @param property the name of the entry below {@code kepler}, such as {@code uploads.documents}
+ * @param keys may be empty if an {@link Attachment} names the path
  */
 record UploadSettings(
         String property,
         UploadPath path,
-        String keys,
+        Optional<String> keys,
         Optional<Duration> after,
         Optional<Duration> keep,
         boolean trustsKeys,
@@ -105,15 +106,30 @@ record UploadSettings(
                         .get(property + ".path", UploadPath::parse)
                         .orElseThrow(
                                 () -> missing(property + ".path", "a bucket and a folder, such as files/documents/")),
-                properties
-                        .get(property + ".keys", Function.identity())
-                        .orElseThrow(() -> missing(
-                                property + ".keys",
-                                "a query for every key in use, such as SELECT file_key FROM document")),
+                properties.get(property + ".keys", Function.identity()),
                 properties.get(property + ".after", TimeText::age),
                 properties.get(property + ".keep", TimeText::age),
                 properties.get(property + ".trust-keys", Boolean.class).orElse(false),
-                properties.get(property + ".accept-loss", Boolean.class).orElse(false));
+                properties.get(property + ".accept-loss", Boolean.class).orElse(properties.isForTestNode()));
+    }
+
+    /** The settings of a folder that only an {@link Attachment} names. */
+    static UploadSettings ofAttachments(String name, UploadPath path, KeplerProperties properties) {
+        return new UploadSettings(
+                propertyOf(name),
+                path,
+                Optional.empty(),
+                Optional.empty(),
+                Optional.empty(),
+                /* trustsKeys= */ false,
+                properties.isForTestNode());
+    }
+
+    SetupException missingKeys() {
+        return missing(
+                property + ".keys",
+                "a query for every key in use, such as SELECT file_key FROM document, or give an attribute the annotation"
+                        + " @Attachment(\"" + path + "\")");
     }
 
     private static SetupException missing(String property, String value) {
@@ -126,11 +142,19 @@ record UploadSettings(
         }
     }
 
-    UploadSweeper newSweeper(KeplerCluster cluster, DataSource database, KeplerProperties properties) {
+    /** @param queries at least one */
+    UploadSweeper newSweeper(KeplerCluster cluster, List<Query> queries, KeplerProperties properties) {
         String field = "keys";
         try {
-            UploadSweeper sweeper =
-                    UploadSweeper.of(cluster, path.toString(), database, keys).withTrustKeys(trustsKeys);
+            UploadSweeper sweeper = UploadSweeper.of(
+                            cluster,
+                            path.toString(),
+                            queries.get(0).database(),
+                            queries.get(0).sql())
+                    .withTrustKeys(trustsKeys);
+            for (Query further : queries.subList(1, queries.size())) {
+                sweeper = sweeper.withFurtherQuery(further.database(), further.sql());
+            }
             field = "after";
             sweeper = after.map(sweeper::withAfter).orElse(sweeper);
             field = "keep";

@@ -1,20 +1,32 @@
 package io.keplerfs.spring;
 
+import com.google.common.base.Suppliers;
 import io.keplerfs.KeplerCluster;
 import io.keplerfs.KeplerNode;
 import io.keplerfs.inner.SweptPath;
 import io.keplerfs.inner.UploadPath;
 import io.keplerfs.jdbc.UploadSweeper;
 import io.keplerfs.node.Provisioning;
+import io.keplerfs.spring.mapping.Attachments;
+import io.keplerfs.spring.mapping.Marks;
+import io.keplerfs.spring.mapping.UnreadableKeysException;
 import io.keplerfs.spring.sweeps.LossCheck;
 import io.keplerfs.work.IsolatedThreads;
+import java.lang.reflect.AnnotatedElement;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collection;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.function.Supplier;
 import javax.sql.DataSource;
 import org.springframework.beans.factory.NoSuchBeanDefinitionException;
 import org.springframework.beans.factory.NoUniqueBeanDefinitionException;
@@ -22,10 +34,12 @@ import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.beans.factory.config.NamedBeanHolder;
 import org.springframework.context.SmartLifecycle;
+import org.springframework.core.annotation.AnnotatedElementUtils;
 
 /**
- * Starts the sweepers of {@code kepler.uploads} when all beans exist, so after the migrations of the database. Their paths are protected
- * for the whole life of this bean, which outlasts the template. Thread-safe.
+ * Starts the sweepers of {@code kepler.uploads} and of the {@link Attachment}s when all beans exist, so after the migrations of the database.
+ * The paths of the settings are protected for the whole life of this bean, which outlasts the template. Those of attachments are known
+ * only from its start on, because the mapping may need beans that need the template. Thread-safe.
  */
 final class UploadSweeps implements SmartLifecycle, AutoCloseable {
     static final String BEAN_SUFFIX = "UploadSweeper";
@@ -37,7 +51,11 @@ final class UploadSweeps implements SmartLifecycle, AutoCloseable {
     private final ObjectProvider<KeplerCluster> clusters;
     private final ConfigurableListableBeanFactory beans;
     private final Map<String, UploadSettings> entries;
-    private final Map<String, LossCheck> checks = new TreeMap<>();
+    private final String ownName;
+    private final Supplier<Attachments> attachments;
+    private final Map<String, LossCheck> checks = new ConcurrentSkipListMap<>();
+    private final Provisioning bucketsOfAttachments = new Provisioning();
+    private final CompletableFuture<Collection<UploadSweeper>> started = new CompletableFuture<>();
 
     /** What {@link #close} does. */
     private final List<Runnable> endings = new CopyOnWriteArrayList<>();
@@ -54,24 +72,64 @@ final class UploadSweeps implements SmartLifecycle, AutoCloseable {
         this.properties = properties;
         this.clusters = clusters;
         this.beans = beans;
-        this.entries = UploadSettings.all(properties);
-        entries.forEach((name, entry) -> {
-            LossCheck check = new LossCheck(entry.path(), KeplerProperties.PREFIX + entry.property() + ".accept-loss");
-            checks.put(name, check);
-            endings.add(SweptPath.reserve(clusters.getObject(), entry.path(), check)::close);
-            beans.registerDependentBean(
-                    beans.resolveNamedBean(KeplerCluster.class).getBeanName(), ownName);
-        });
+        this.ownName = ownName;
+        this.attachments = Suppliers.memoize(this::findAttachments)::get;
+        this.entries = new ConcurrentSkipListMap<>(UploadSettings.all(properties));
+        entries.forEach((name, entry) -> protect(name, entry.path(), KeplerProperties.PREFIX + entry.property()));
+    }
+
+    private Attachments findAttachments() {
+        try {
+            return Attachments.find(beans, new Marks(UploadSweeps::folderOf), ownName);
+        } catch (UnreadableKeysException refused) {
+            throw new SetupException(
+                    "No query can be derived for the @Attachment " + refused.mark() + ", because "
+                            + refused.getMessage(),
+                    "Remove that annotation. Set kepler.uploads.NAME.path to "
+                            + refused.mark().folder()
+                            + ", and kepler.uploads.NAME.keys to a query that returns all keys of the attribute. See docs/java/attachments.md",
+                    refused);
+        }
+    }
+
+    private static Optional<UploadPath> folderOf(AnnotatedElement member) {
+        try {
+            return Optional.ofNullable(AnnotatedElementUtils.getMergedAnnotation(member, Attachment.class))
+                    .map(attachment -> UploadPath.parse(attachment.value()));
+        } catch (IllegalArgumentException refused) {
+            throw new SetupException(
+                    "The @Attachment of " + member + " is invalid: " + refused.getMessage(),
+                    "Name a bucket and a folder, such as files/pets/",
+                    refused);
+        }
+    }
+
+    /** @param setting what precedes {@code .accept-loss} in the advice after a loss */
+    private void protect(String name, UploadPath path, String setting) {
+        LossCheck check = new LossCheck(path, setting + ".accept-loss");
+        checks.put(name, check);
+        endings.add(SweptPath.reserve(clusters.getObject(), path, check)::close);
+        beans.registerDependentBean(beans.resolveNamedBean(KeplerCluster.class).getBeanName(), ownName);
     }
 
     /** Spring calls it for the bean of each entry. */
     UploadSweeper newSweeper(String name) {
         UploadSettings entry = Objects.requireNonNull(entries.get(name));
+        if (entry.keys().isEmpty() && !attachments.get().folders().contains(entry.path())) {
+            throw entry.missingKeys();
+        }
+        List<Attachments.Query> queries = new ArrayList<>();
+        entry.keys().ifPresent(sql -> queries.add(new Attachments.Query(databaseOf(name, entry), sql)));
+        queries.addAll(attachments.get().queriesOf(entry.path().bucket()));
+        return entry.newSweeper(clusters.getObject(), queries, properties);
+    }
+
+    private DataSource databaseOf(String name, UploadSettings entry) {
         String problem = KeplerProperties.PREFIX + entry.property() + " is set, but ";
         try {
             NamedBeanHolder<DataSource> database = beans.resolveNamedBean(DataSource.class);
             beans.registerDependentBean(database.getBeanName(), name + BEAN_SUFFIX);
-            return entry.newSweeper(clusters.getObject(), database.getBeanInstance(), properties);
+            return database.getBeanInstance();
         } catch (NoUniqueBeanDefinitionException several) {
             throw new SetupException(
                     problem + "the sweep cannot choose among the data sources " + several.getBeanNamesFound(),
@@ -89,6 +147,11 @@ final class UploadSweeps implements SmartLifecycle, AutoCloseable {
         return sweepers;
     }
 
+    /** Completes with all sweepers once the application has started. */
+    CompletionStage<Collection<UploadSweeper>> started() {
+        return started;
+    }
+
     /** Spring may stop a context and start it again. The sweepers run on meanwhile, as the node does. */
     @Override
     public synchronized void start() {
@@ -96,6 +159,8 @@ final class UploadSweeps implements SmartLifecycle, AutoCloseable {
         if (!sweepers.isEmpty()) {
             return;
         }
+        attachments.get().folders().forEach(this::addFolder);
+        createBuckets();
         Map<String, UploadSweeper> found = new TreeMap<>();
         for (String bean : beans.getBeanNamesForType(UploadSweeper.class, false, false)) {
             found.put(bean.replaceFirst("(?<=.)" + BEAN_SUFFIX + "$", ""), beans.getBean(bean, UploadSweeper.class));
@@ -109,11 +174,77 @@ final class UploadSweeps implements SmartLifecycle, AutoCloseable {
             }
         });
         sweepers = Collections.unmodifiableMap(found);
+        started.complete(sweepers.values());
+        report();
         entries.forEach((name, entry) -> {
             if (!entry.acceptsLoss()) {
                 begin(Objects.requireNonNull(checks.get(name)), entry.path());
             }
         });
+    }
+
+    /** Gives a folder of attachments a sweeper, unless an entry of the settings has that path. */
+    private void addFolder(UploadPath folder) {
+        for (UploadSettings other : entries.values()) {
+            if (other.path().equals(folder)) {
+                return;
+            } else if (other.path().overlaps(folder)) {
+                throw new SetupException(
+                        "@Attachment(\"" + folder + "\") overlaps the swept path " + other.path(),
+                        "Write the same path in both places, or choose folders that are not inside each other");
+            }
+        }
+        String name = freeName(folder);
+        UploadSettings entry = UploadSettings.ofAttachments(name, folder, properties);
+        entries.put(name, entry);
+        String setting = KeplerProperties.PREFIX + entry.property();
+        protect(name, folder, setting + ".path=" + folder + " and " + setting);
+        UploadSweeper sweeper = newSweeper(name);
+        endings.add(0, sweeper::close);
+        beans.registerSingleton(name + BEAN_SUFFIX, sweeper);
+    }
+
+    /** The folder {@code files/pets/} is called {@code files-pets}. */
+    private String freeName(UploadPath folder) {
+        String plain = folder.toString().replaceAll("[^A-Za-z0-9]+", "-").replaceFirst("-$", "");
+        String name = plain;
+        for (int number = 2; beans.containsBean(name + BEAN_SUFFIX); number++) {
+            name = plain + "-" + number;
+        }
+        return name;
+    }
+
+    /** The beans of the application have had their turn, so a bucket that they create keeps their settings. */
+    private void createBuckets() {
+        List<String> names = attachments.get().folders().stream()
+                .map(UploadPath::bucket)
+                .distinct()
+                .toList();
+        if (names.isEmpty()) {
+            return;
+        }
+        KeplerNode node = beans.getBeanProvider(KeplerNode.class).getIfUnique();
+        bucketsOfAttachments.addBuckets(node == null ? clusters.getObject() : node.cluster(), names);
+        bucketsOfAttachments.start(work -> new IsolatedThreads().newThread("kepler-buckets", work));
+        endings.add(bucketsOfAttachments::close);
+        try {
+            bucketsOfAttachments.await(BRIEF_WAIT);
+        } catch (InterruptedException interrupted) {
+            Thread.currentThread().interrupt();
+        }
+    }
+
+    private void report() {
+        beans.getBean(Provisioning.class)
+                .alsoReport(
+                        () -> bucketsOfAttachments
+                                .obstacle()
+                                .or(() -> checks.values().stream()
+                                        .flatMap(one -> one.obstacle().stream())
+                                        .findFirst()),
+                        () -> checks.values().stream()
+                                .flatMap(one -> one.knownLoss().stream())
+                                .findFirst());
     }
 
     /** Until the check has passed, the application is not ready, and its node denies no file of the path. */
@@ -126,14 +257,6 @@ final class UploadSweeps implements SmartLifecycle, AutoCloseable {
         if (node != null) {
             endings.add(Provisioning.expectFiles(node.cluster(), path, check));
         }
-        Provisioning buckets = beans.getBean(Provisioning.class);
-        buckets.alsoReport(
-                () -> checks.values().stream()
-                        .flatMap(one -> one.obstacle().stream())
-                        .findFirst(),
-                () -> checks.values().stream()
-                        .flatMap(one -> one.knownLoss().stream())
-                        .findFirst());
         thread.start();
         if (node == null || node.health().ready()) {
             var unused = HealthReport.within(BRIEF_WAIT, check.decided(), false);

@@ -31,6 +31,12 @@ final class UploadsConfiguration {
         return new UploadSweeps(properties, clusters, beans, SWEEPS);
     }
 
+    @Bean
+    @Lazy(false)
+    FileMoves keplerFileMoves(KeplerProperties properties, ConfigurableListableBeanFactory beans, UploadSweeps sweeps) {
+        return new FileMoves(properties, beans, sweeps);
+    }
+
     static final class SweeperBeans implements ImportBeanDefinitionRegistrar {
         private final Environment environment;
 

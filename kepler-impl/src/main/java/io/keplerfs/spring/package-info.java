@@ -2,7 +2,8 @@
  * Runs a node or a remote client in a Spring Boot 3.5 or 4.x application. See docs/java/spring.md.
  *
  * <ul>
- *   <li>For applications: {@link KeplerTemplate} with {@link DownloadOptions}, {@link KeplerResource} and {@link KeplerOptionsCustomizer}.
+ *   <li>For applications: {@link KeplerTemplate} with {@link DownloadOptions}, {@link Attachment}, {@link FileMove}, {@link KeplerResource}
+ *       and {@link KeplerOptionsCustomizer}.
  *   <li>Beans: {@link KeplerAutoConfiguration} imports one configuration for each optional library. {@code BucketCreation} and
  *       {@code ApplicationProgress} work at the start and at the end.
  *   <li>Properties: {@code KeplerProperties} reads them, {@code NodeProperties} makes the options of a node, and {@code
@@ -10,7 +11,9 @@
  *   <li>Web: {@code FileResponse} answers a request for a file, and {@code KeplerExceptionHandler} one that has failed.
  *   <li>Transactions: {@code TransactionFiles} tells the sweepers when a transaction ends.
  *   <li>Uploads: {@code UploadSettings} reads {@code kepler.uploads}, and {@code UploadSweeps} starts its sweepers. {@code SweepAnswers} and
- *       {@code SweepMeters} show them.
+ *       {@code SweepMeters} show them. {@code Attachments} adds the folders and queries of the mapping.
+ *   <li>Moves: {@code FileMoves} runs each bean of the type {@link FileMove}.
+ *   <li>Tests: {@code TestNode} hides the settings of the real cluster from a Spring test.
  *   <li>Health: {@code HealthReport} is the same for both versions of Spring Boot, and {@code ProbeGroups} adds it to the probes.
  * </ul>
  *

@@ -39,20 +39,23 @@ class SpringPageTest {
         assertThat(file("pom.xml")).containsIgnoringWhitespaces(blocks("xml").get(0));
         assertThat(file("src/main/resources/application.yaml"))
                 .isEqualTo(blocks("yaml").get(0))
-                .hasLineCount(7);
-        assertThat(file("src/main/resources/schema.sql"))
-                .isEqualTo(blocks("sql").get(0));
+                .hasLineCount(2);
         assertThat(file("src/main/java/com/example/files/DocumentController.java"))
                 .isEqualToIgnoringNewLines(
                         "package com.example.files;" + blocks("java").get(0));
-        assertThat(blocks("yaml")).anyMatch(file("src/test/resources/config/application.yaml")::endsWith);
+        assertThat(PROJECT.resolve("src/test/resources"))
+                .as("settings for tests")
+                .doesNotExist();
     }
 
     /** .ci/deploys runs the configuration for several instances. */
     @Test
     void theReadmeQuotesTheUploadAndTheConfigurationForSeveralInstances() throws IOException {
         String readme = Files.readString(Path.of("../README.md"));
-        assertThat(blocks("java").get(0)).contains(blocks(readme, "java").get(1).indent(4));
+        assertThat(blocks("java").get(0))
+                .contains(
+                        blocks(readme, "java").get(1),
+                        blocks(readme, "java").get(2).indent(4));
         assertThat(blocks(readme, "yaml").get(0)).contains("max-file-size", "max-request-size");
         assertThat(blocks(readme, "yaml"))
                 .containsExactly(blocks(page.substring(page.indexOf("## Several instances")), "yaml")

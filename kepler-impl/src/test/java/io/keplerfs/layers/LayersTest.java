@@ -185,7 +185,8 @@ class LayersTest {
         layers.put("gateway.http", with(base, "gateway.web", "access", "json", "cluster.monitor"));
         layers.put("gateway.s3", with(base, "gateway.web", "access", "base.encryption"));
         layers.put("micrometer", List.of("node"));
-        layers.put("spring", List.of("node", "micrometer", "base.wire", "json", "settings", "spi", "nio", "jdbc"));
+        layers.put(
+                "spring", List.of("node", "micrometer", "base.wire", "json", "settings", "spi", "nio", "jdbc", "lock"));
         return layers;
     }
 

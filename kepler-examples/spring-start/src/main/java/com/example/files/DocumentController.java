@@ -1,14 +1,19 @@
 package com.example.files;
 
 import io.keplerfs.Bucket;
+import io.keplerfs.spring.Attachment;
 import io.keplerfs.spring.KeplerTemplate;
+import jakarta.persistence.Entity;
+import jakarta.persistence.EntityManager;
+import jakarta.persistence.GeneratedValue;
+import jakarta.persistence.Id;
 import java.io.IOException;
+import java.util.Optional;
 import java.util.UUID;
 import org.springframework.core.io.Resource;
 import org.springframework.http.HttpStatus;
 import org.springframework.http.RequestEntity;
 import org.springframework.http.ResponseEntity;
-import org.springframework.jdbc.core.simple.JdbcClient;
 import org.springframework.transaction.annotation.Transactional;
 import org.springframework.web.bind.annotation.DeleteMapping;
 import org.springframework.web.bind.annotation.GetMapping;
@@ -19,47 +24,54 @@ import org.springframework.web.bind.annotation.RestController;
 import org.springframework.web.multipart.MultipartFile;
 import org.springframework.web.server.ResponseStatusException;
 
+@Entity
+class Document {
+    @Id
+    @GeneratedValue
+    UUID id;
+
+    @Attachment("files/documents/") // a bucket and a folder, whose files stay while a row names them
+    String fileKey;
+
+    String name;
+}
+
 @RestController
 class DocumentController {
-    record Document(String fileKey, String name) {}
-
     private final KeplerTemplate kepler;
     private final Bucket files;
-    private final JdbcClient database;
+    private final EntityManager entities;
 
-    DocumentController(KeplerTemplate kepler, JdbcClient database) {
+    DocumentController(KeplerTemplate kepler, EntityManager entities) {
         this.kepler = kepler;
         this.files = kepler.bucket("files");
-        this.database = database;
+        this.entities = entities;
     }
 
     @PostMapping("/documents")
     @Transactional
     String upload(@RequestParam MultipartFile file) {
-        String key = kepler.store(files, "documents/", file).key(); // after a rollback, a sweep removes the file
-        String id = UUID.randomUUID().toString();
-        database.sql("INSERT INTO document VALUES (?, ?, ?)")
-                .params(id, key, file.getOriginalFilename())
-                .update();
-        return id;
+        Document document = new Document();
+        document.fileKey = kepler.store(files, "documents/", file).key(); // after a rollback, a sweep removes the file
+        document.name = file.getOriginalFilename();
+        entities.persist(document);
+        return document.id.toString();
     }
 
     @GetMapping("/documents/{id}")
-    ResponseEntity<Resource> download(@PathVariable String id, RequestEntity<Void> request) throws IOException {
+    ResponseEntity<Resource> download(@PathVariable UUID id, RequestEntity<Void> request) throws IOException {
         Document document = find(id);
-        return kepler.respond(files, document.fileKey(), request, document.name());
+        return kepler.respond(files, document.fileKey, request, document.name);
     }
 
     @DeleteMapping("/documents/{id}")
-    void delete(@PathVariable String id) {
-        database.sql("DELETE FROM document WHERE id = ?").param(id).update(); // a sweep removes the file
+    @Transactional
+    void delete(@PathVariable UUID id) {
+        entities.remove(find(id)); // a sweep removes the file
     }
 
-    private Document find(String id) {
-        return database.sql("SELECT file_key, name FROM document WHERE id = ?")
-                .param(id)
-                .query(Document.class)
-                .optional()
+    private Document find(UUID id) {
+        return Optional.ofNullable(entities.find(Document.class, id))
                 .orElseThrow(() -> new ResponseStatusException(HttpStatus.NOT_FOUND));
     }
 }

@@ -14,7 +14,7 @@ import org.springframework.boot.test.web.server.LocalServerPort;
             "kepler.label=a",
             "spring.jmx.enabled=true",
             "management.endpoints.jmx.exposure.include=kepler",
-            "management.endpoints.web.exposure.include=kepler",
+            "management.endpoints.web.exposure.include=kepler,metrics",
             "management.endpoint.kepler.access=unrestricted"
         })
 class ActuatorTest {
@@ -42,10 +42,11 @@ class ActuatorTest {
 
     @Test
     void aSweepRunsForOneEntryOrForAll() throws Exception {
-        assertThat(post("uploads/documents", "{\"action\": \"dry-run\"}").body())
+        assertThat(post("uploads/files-documents", "{\"action\": \"dry-run\"}").body())
                 .contains("\"unusedKeys\":[]");
         assertThat(post("uploads", "{\"action\": \"sweep\"}").body()).contains("\"missing\":0");
         assertThat(caller.get("/actuator/kepler/uploads").body()).contains("\"path\":\"files/documents/\"");
+        assertThat(caller.get("/actuator/metrics/kepler.sweep.files").body()).contains("files/documents/");
     }
 
     @Test

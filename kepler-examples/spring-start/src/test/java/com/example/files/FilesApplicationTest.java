@@ -36,6 +36,7 @@ import org.springframework.web.server.ResponseStatusException;
         webEnvironment = SpringBootTest.WebEnvironment.RANDOM_PORT,
         properties = {
             "kepler.cluster-secret=" + FilesApplicationTest.SECRET,
+            "kepler.uploads.documents.path=files/documents/",
             "kepler.uploads.documents.after=1s",
             "spring.mvc.static-path-pattern=/public/**",
             "spring.web.resources.static-locations=kepler:files/public/",

@@ -5,12 +5,14 @@ import io.keplerfs.jdbc.UploadSweeper;
 import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.binder.MeterBinder;
+import java.util.Collection;
 import java.util.List;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Supplier;
 import java.util.function.ToDoubleFunction;
-import org.springframework.beans.factory.ObjectProvider;
 
 /** Shows the last sweep of each path as gauges, which are NaN before the first one. */
-public record SweepMeters(ObjectProvider<UploadSweeper> sweepers) implements MeterBinder {
+public record SweepMeters(Supplier<CompletionStage<Collection<UploadSweeper>>> started) implements MeterBinder {
     private record Figure(String name, String meaning, ToDoubleFunction<SweepReport> value) {}
 
     private static final List<Figure> FIGURES = List.of(
@@ -40,6 +42,10 @@ public record SweepMeters(ObjectProvider<UploadSweeper> sweepers) implements Met
 
     @Override
     public void bindTo(MeterRegistry registry) {
+        var unused = started.get().thenAccept(sweepers -> bind(sweepers, registry));
+    }
+
+    private static void bind(Collection<UploadSweeper> sweepers, MeterRegistry registry) {
         sweepers.forEach(sweeper -> FIGURES.forEach(figure -> Gauge.builder(
                         "kepler.sweep." + figure.name(),
                         sweeper,

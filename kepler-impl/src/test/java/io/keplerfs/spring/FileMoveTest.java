@@ -1,0 +1,168 @@
+package io.keplerfs.spring;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
+import static org.awaitility.Awaitility.await;
+
+import com.google.common.collect.Streams;
+import io.keplerfs.Bucket;
+import io.keplerfs.FileInfo;
+import io.keplerfs.InMemoryNetwork;
+import io.keplerfs.KeplerCluster;
+import io.keplerfs.KeplerNode;
+import io.keplerfs.KeplerOptions;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.UUID;
+import javax.sql.DataSource;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.springframework.boot.actuate.health.HealthIndicator;
+import org.springframework.boot.test.context.runner.ApplicationContextRunner;
+import org.springframework.context.ApplicationContext;
+import org.springframework.core.io.ByteArrayResource;
+import org.springframework.core.io.FileSystemResource;
+import org.springframework.jdbc.core.JdbcTemplate;
+import org.springframework.jdbc.datasource.DriverManagerDataSource;
+
+/** Moves the files of three rows into a node in memory. {@link FileMoveIT} has several processes. */
+@Tag("long")
+class FileMoveTest {
+    private static final String ROWS = "SELECT id, name AS file_name, size AS file_size FROM pet WHERE photo IS NULL";
+    private static final String UPDATE = "UPDATE pet SET photo = :key WHERE id = :id AND photo IS NULL";
+    private static final FileMove.Source FOUR_BYTES = row -> new ByteArrayResource(new byte[4]);
+
+    private final DataSource database =
+            new DriverManagerDataSource("jdbc:h2:mem:" + UUID.randomUUID() + ";DB_CLOSE_DELAY=-1");
+    private final JdbcTemplate sql = new JdbcTemplate(database);
+    private final InMemoryNetwork network = InMemoryNetwork.create();
+
+    @BeforeEach
+    void fill() {
+        sql.execute("CREATE TABLE pet (id INT PRIMARY KEY, name VARCHAR, size INT, photo VARCHAR)");
+        sql.execute("INSERT INTO pet (id, name, size) VALUES (1, 'a.png', 4), (2, 'b.txt', 4), (3, 'c.pdf', 4)");
+    }
+
+    private ApplicationContextRunner application(FileMove move) {
+        return Applications.inMemory(network)
+                .withBean(DataSource.class, () -> database)
+                .withBean("photos", FileMove.class, () -> move)
+                .withPropertyValues(
+                        "kepler.buckets=files",
+                        "kepler.uploads.pets.path=files/pets/",
+                        "kepler.uploads.pets.keys=SELECT photo FROM pet");
+    }
+
+    private static void awaitHealth(ApplicationContext context, String... texts) {
+        HealthIndicator health = context.getBean("keplerHealthIndicator", HealthIndicator.class);
+        await().atMost(Applications.PATIENCE.multipliedBy(2))
+                .untilAsserted(() -> assertThat(
+                                String.valueOf(health.health().getDetails().get("moves")))
+                        .contains(texts));
+    }
+
+    private static Bucket files(ApplicationContext context) {
+        return context.getBean(KeplerCluster.class).bucket("files");
+    }
+
+    private static List<String> storedKeys(ApplicationContext context) throws Exception {
+        return Streams.stream(files(context).list("")).map(FileInfo::key).toList();
+    }
+
+    private List<String> keysOfRows() {
+        return sql.queryForList("SELECT photo FROM pet WHERE photo IS NOT NULL ORDER BY id", String.class);
+    }
+
+    @Test
+    @Tag("gate")
+    void aMissingAndAShortFileShowInHealthAndMoveOnceTheyAreWhole(@TempDir Path old) throws Exception {
+        Files.writeString(old.resolve("b.txt"), "bb");
+        Files.writeString(old.resolve("c.pdf"), "cccc");
+        FileMove.Source inDirectory = row -> new FileSystemResource(old.resolve("" + row.get("file_name")));
+
+        application(FileMove.of(database, "files/pets/", ROWS, inDirectory, UPDATE))
+                .run(context -> {
+                    awaitHealth(context, "photos=", "remaining=2, moved=1, failed=2", "IOException");
+                    Files.writeString(old.resolve("a.png"), "aaaa");
+                    Files.writeString(old.resolve("b.txt"), "bbbb");
+                    awaitHealth(context, "{state=done, remaining=0, moved=3, failed=0}");
+
+                    assertThat(storedKeys(context)).containsExactlyInAnyOrderElementsOf(keysOfRows());
+                    String key = keysOfRows().get(1);
+                    assertThat(files(context).get(key)).asString(UTF_8).isEqualTo("bbbb");
+                    FileInfo file = files(context).find(key).orElseThrow();
+                    assertThat(file.contentType()).isEqualTo("text/plain");
+                    assertThat(file.metadata()).containsValue("b.txt");
+                });
+    }
+
+    @Test
+    void anUploadDuringTheMoveWins() {
+        FileMove.Source racing = row -> {
+            sql.update("UPDATE pet SET photo = 'elsewhere' WHERE id = 2 AND id = ?", row.get("id"));
+            return FOUR_BYTES.open(row);
+        };
+
+        application(FileMove.of(database, "files/pets/", ROWS, racing, UPDATE)).run(context -> {
+            awaitHealth(context, "state=done", "moved=2");
+
+            assertThat(keysOfRows().get(1)).isEqualTo("elsewhere");
+            assertThat(storedKeys(context)).hasSize(2).isSubsetOf(keysOfRows());
+        });
+    }
+
+    @ParameterizedTest
+    @CsvSource(
+            delimiter = '|',
+            value = {
+                "UPDATE pet SET photo = :key WHERE id = :id|also changes a row that has a key",
+                "UPDATE pet SET photo = :key WHERE photo IS NULL|changes 3 rows at once",
+                "UPDATE pet SET foto = :key WHERE id = :id|BadSqlGrammarException",
+                "UPDATE pet SET photo = :key WHERE id = :id AND photo = ''|still returns a row"
+            })
+    void aWrongUpdateChangesNoRow(String update, String problem) {
+        application(FileMove.of(database, "files/pets/", ROWS, FOUR_BYTES, update))
+                .run(context -> {
+                    awaitHealth(context, "state=failed", problem);
+
+                    assertThat(keysOfRows()).isEmpty();
+                    await().until(() -> storedKeys(context).isEmpty());
+                });
+    }
+
+    @Test
+    void aMoveWaitsForTheOtherInstances() {
+        application(FileMove.of(database, "files/pets/", ROWS, FOUR_BYTES, UPDATE)
+                        .withInstances(2))
+                .withBean(
+                        "seeds",
+                        KeplerOptionsCustomizer.class,
+                        () -> node -> node.seeds(List.of("b:4000")).label("a").expectedNodes(1))
+                .run(context -> {
+                    awaitHealth(context, "only 1 of 2 instances", "remaining=3");
+                    assertThat(keysOfRows()).isEmpty();
+
+                    try (KeplerNode second = KeplerNode.start(
+                            KeplerOptions.inMemory("b", network).build())) {
+                        assertThat(second.awaitReady(Applications.PATIENCE)).isTrue();
+                        awaitHealth(context, "state=done", "moved=3");
+                    }
+                });
+    }
+
+    @Test
+    void aWrongDescriptionEndsTheStart() {
+        assertThatIllegalArgumentException()
+                .isThrownBy(() -> FileMove.of(database, "files/pets/", ROWS, FOUR_BYTES, "UPDATE pet SET photo = ?"))
+                .withMessageContaining(":key");
+        application(FileMove.of(database, "files/cats/", ROWS, FOUR_BYTES, UPDATE))
+                .run(context -> assertThat(Applications.analysis(context.getStartupFailure()))
+                        .contains("files/cats/, which nothing sweeps"));
+    }
+}

@@ -1,0 +1,142 @@
+package io.keplerfs.spring.attachments;
+
+import static io.keplerfs.spring.attachments.JpaApplications.h2;
+import static io.keplerfs.spring.attachments.JpaApplications.inTransaction;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
+
+import io.keplerfs.jdbc.UploadSweeper;
+import io.keplerfs.spring.Attachment;
+import io.keplerfs.spring.KeplerTemplate;
+import jakarta.persistence.Entity;
+import jakarta.persistence.EntityManagerFactory;
+import jakarta.persistence.Id;
+import java.io.InputStream;
+import java.io.UncheckedIOException;
+import java.util.Map;
+import javax.sql.DataSource;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.springframework.boot.test.context.runner.ApplicationContextRunner;
+import org.springframework.context.ApplicationContext;
+import org.springframework.jdbc.core.JdbcTemplate;
+import org.springframework.orm.jpa.LocalContainerEntityManagerFactoryBean;
+
+/** Runs applications with {@link Attachment} on H2. */
+@Tag("long")
+class AttachmentsTest {
+    private final DataSource database = h2();
+    private final JdbcTemplate sql = new JdbcTemplate(database);
+
+    @Entity(name = "Post")
+    static class Post {
+        @Id
+        int id;
+
+        @Attachment("files/posts/")
+        String picture = "posts/a";
+
+        @Attachment("files/drafts/")
+        String draft = "drafts/a";
+    }
+
+    @Entity(name = "Comment")
+    static class Comment {
+        @Id
+        int id;
+
+        @Attachment("files/posts/")
+        String picture = "posts/of-comment";
+    }
+
+    private ApplicationContextRunner application() {
+        return JpaApplications.with(database, Map.of(), Post.class);
+    }
+
+    private static void persist(ApplicationContext context, String unit, Object row) {
+        inTransaction(context.getBean(unit, EntityManagerFactory.class), entities -> entities.persist(row));
+    }
+
+    @Test
+    @Tag("gate")
+    void eachKindOfMappingShowsEveryKey() {
+        sql.execute("CREATE SCHEMA archive");
+        new MappingContract(database).check();
+    }
+
+    @Test
+    void theAnnotationIsTheWholeSettingAndAKeyMayPassToAnotherAttribute() {
+        application().run(context -> {
+            KeplerTemplate kepler = context.getBean(KeplerTemplate.class);
+            Post post = new Post();
+            post.picture = kepler.storeStream(
+                            kepler.bucket("files"), "drafts/", null, null, InputStream.nullInputStream())
+                    .key();
+            persist(context, "unit", post);
+            sql.update("INSERT INTO Post (id, picture) VALUES (2, 'drafts/published')");
+
+            assertThat(context.getBeansOfType(UploadSweeper.class))
+                    .containsOnlyKeys("files-postsUploadSweeper", "files-draftsUploadSweeper");
+            assertThat(context.getBean("files-draftsUploadSweeper", UploadSweeper.class)
+                            .dryRun()
+                            .missingKeys())
+                    .containsExactlyInAnyOrder("drafts/a", "drafts/published");
+        });
+    }
+
+    @Test
+    void anEntryAndASecondDatabaseAddTheirKeys() {
+        sql.execute("CREATE TABLE mail AS SELECT 'posts/b' AS one, 'posts/c' AS two, 'posts/d' AS three");
+        application()
+                .withBean(
+                        "other",
+                        LocalContainerEntityManagerFactoryBean.class,
+                        () -> JpaApplications.unit(h2(), Map.of(), Comment.class))
+                .withPropertyValues(
+                        "kepler.uploads.posts.path=files/posts/",
+                        "kepler.uploads.posts.accept-loss=true",
+                        "kepler.uploads.posts.keys=SELECT * FROM mail")
+                .run(context -> {
+                    persist(context, "unit", new Post());
+                    persist(context, "other", new Comment());
+                    UploadSweeper sweeper = context.getBean("postsUploadSweeper", UploadSweeper.class);
+
+                    await().ignoreExceptions()
+                            .untilAsserted(() -> assertThat(sweeper.dryRun().missingKeys())
+                                    .containsExactlyInAnyOrder(
+                                            "posts/a", "posts/b", "posts/c", "posts/d", "posts/of-comment"));
+                    sql.execute("DROP TABLE Post");
+                    assertThat(sweeper.dryRun().problem()).isPresent();
+                });
+    }
+
+    @Test
+    void anEmptyClusterRefusesUploadsAndSaysHowToAcceptTheLoss() {
+        sql.execute("CREATE TABLE Post AS SELECT 1 AS id, 'posts/a' AS picture, '' AS draft");
+        JpaApplications.with(database, Map.of("hibernate.hbm2ddl.auto", "none"), Post.class)
+                .run(context -> {
+                    KeplerTemplate kepler = context.getBean(KeplerTemplate.class);
+
+                    assertThatThrownBy(() -> kepler.storeStream(
+                                    kepler.bucket("files"), "posts/", null, null, InputStream.nullInputStream()))
+                            .isInstanceOf(UncheckedIOException.class)
+                            .hasStackTraceContaining(
+                                    "kepler.uploads.files-posts.path=files/posts/ and kepler.uploads.files-posts.accept-loss=true");
+                });
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "files/post/, '', @Attachment(\"files/post/\")",
+        "files/, SELECT 1, overlaps the swept path files/",
+        "files/posts/old/, SELECT 1, overlaps the swept path files/posts/old/"
+    })
+    void anEntryThatMissesItsFolderEndsTheStart(String path, String keys, String message) {
+        application()
+                .withPropertyValues("kepler.uploads.posts.path=" + path, "kepler.uploads.posts.keys=" + keys)
+                .run(context -> assertThat(context).getFailure().hasStackTraceContaining(message));
+    }
+}
