@@ -16,6 +16,7 @@ import io.keplerfs.nio.content.VersionReader;
 import io.keplerfs.nio.protocol.FileLocks;
 import io.keplerfs.nio.protocol.FileNotes;
 import io.keplerfs.nio.protocol.Repeats;
+import io.keplerfs.text.AttributeNotes;
 import io.keplerfs.text.ClientDigests;
 import io.keplerfs.text.MoveNote;
 import io.keplerfs.work.Retry;
@@ -234,7 +235,7 @@ record NextVersion(
 
     /** Describes the version that follows this one. */
     private PutOptions optionsAfter(Optional<FileInfo> current, boolean isWhole) {
-        PutOptions options = isWhole ? description.withKeptAttributes() : description;
+        PutOptions options = isWhole && !addsAttributesTo(current) ? description.withKeptAttributes() : description;
         Notes notes = current.map(
                         old -> isWhole ? FileNotes.afterReplacement(old.notes()) : FileNotes.afterChange(old.notes()))
                 .orElseGet(this::lastKnown);
@@ -249,6 +250,14 @@ record NextVersion(
             }
         }
         return options.withContentTypeOf(path.key()).withNotes(completed(notes));
+    }
+
+    /** Whether the channel has attributes that no file has taken yet. They must not give way, because they may make the content private. */
+    private boolean addsAttributesTo(Optional<FileInfo> current) {
+        Map<String, String> found =
+                current.map(FileInfo::notes).orElse(Notes.NONE).pairs();
+        return AttributeNotes.OF_FILE.stream()
+                .anyMatch(name -> newAttributes.containsKey(name) && !found.containsKey(name));
     }
 
     /** The attributes for a name that has lost its file. The next file is another one, so it has its own creation time. */

@@ -225,7 +225,6 @@ class BusyFileTest {
     @ParameterizedTest
     @CsvSource({"false, old;new;", "true, new;"})
     void aWriteFailsUntilAClaimThatNoNodeCanEndIsReleased(boolean isPut, String result) {
-        setVersioning(BucketSettings.Versioning.ON);
         claim("the key as a wrapper shows it");
         Supplier<CompletableFuture<FileInfo>> write =
                 () -> isPut ? cluster.putLater(1, KEY, "new;".getBytes(UTF_8)) : append(KEY, "new;");
@@ -239,7 +238,7 @@ class BusyFileTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"ON"})
+    @CsvSource({"OFF", "ON"})
     void aPutEndsTheMoveOfTheFileThatItWouldReplace(BucketSettings.Versioning versioning) {
         setVersioning(versioning);
         claim(KEY);

@@ -28,8 +28,10 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.BasicFileAttributeView;
 import java.nio.file.attribute.FileTime;
+import java.nio.file.attribute.PosixFilePermission;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.BeforeEach;
@@ -43,7 +45,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tells a file that has changed from one that has taken its name, in the calls that depend on that. */
 @ParameterizedClass
-@EnumSource(names = {"VERSIONED", "REMOTE_VERSIONED"})
+@EnumSource(names = {"EMBEDDED", "REMOTE_VERSIONED"})
 class FileIdentityTest {
     @RegisterExtension
     static final Instances INSTANCES = new Instances();
@@ -128,6 +130,17 @@ class FileIdentityTest {
                 .hasContent("new");
         assertThat(PosixFilePermissions.toString(Files.getPosixFilePermissions(theirs)))
                 .isEqualTo("rw-------");
+    }
+
+    @Test
+    void aStoreBringsNoPermissionsOfTheFileThatWasReplacedAfterItsLookup() throws IOException {
+        Set<PosixFilePermission> usual = Files.getPosixFilePermissions(theirs);
+        chmod(theirs, "rw-rw-rw-");
+
+        Files.writeString(
+                INSTANCES.before("put", () -> bucket.put("f", new byte[1])).resolve("f"), "new");
+
+        assertThat(Files.getPosixFilePermissions(theirs)).isEqualTo(usual);
     }
 
     @ParameterizedTest

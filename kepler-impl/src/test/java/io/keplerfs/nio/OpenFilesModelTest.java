@@ -34,7 +34,7 @@ class OpenFilesModelTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"EMBEDDED, false, 160", "VERSIONED, true, 80", "REMOTE, false, 20"})
+    @CsvSource({"EMBEDDED, false, 40", "EMBEDDED, true, 160", "VERSIONED, true, 40", "REMOTE, true, 20"})
     void noResultIsSilentlyWrong(Instances.Setup setup, boolean overlaps, int sequences) throws IOException {
         INSTANCES.begin(setup);
         List<OpenFilesModel> worlds = judge(sequences, () -> new ModelRun(INSTANCES.bucket, overlaps));

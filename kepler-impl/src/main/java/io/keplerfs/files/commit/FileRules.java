@@ -221,7 +221,7 @@ public final class FileRules {
             manifest = manifest.withNotes(afterPatch(patched.manifest().notes(), manifest.notes()))
                     .withFile(state.level.has(FormatLevel.SEVEN) ? patched.fileId() : VersionId.NONE);
         } else if (write.origin() == FileChange.Origin.REWRITE && file.isPresent()) {
-            manifest = manifest.withNotes(withAttributesOf(file.get().manifest().notes(), manifest.notes()));
+            manifest = manifest.withNotes(afterRewrite(file.get().manifest().notes(), manifest.notes()));
         }
         return new Next(history.with(new StoredVersion(write.id(), versioned, manifest)));
     }
@@ -254,6 +254,12 @@ public final class FileRules {
         Map<String, String> pairs = new HashMap<>(Maps.filterKeys(present.pairs(), isKept::test));
         pairs.putAll(Maps.filterKeys(sent.pairs(), name -> !isKept.test(name) || AttributeNotes.isOfFileSystem(name)));
         return withAttributesOf(present, new Notes(sent.tag(), pairs, sent.hold()));
+    }
+
+    /** The attributes that were sent are for a name that has lost its file. They may be those of another file than the present one. */
+    private static Notes afterRewrite(Notes present, Notes sent) throws InvalidRequestException {
+        Map<String, String> others = Maps.filterKeys(sent.pairs(), name -> !AttributeNotes.OF_FILE.contains(name));
+        return withAttributesOf(present, new Notes(sent.tag(), others, sent.hold()));
     }
 
     /** A file system sets attributes by changes of notes. Those in a store are only what it has read, and count if the file lacks them. */

@@ -198,7 +198,7 @@ final class DirectoryModel {
         return closing(
                 open,
                 state -> unlessOvertaken(
-                        state, open, put(overwrite(state, open.name), open.name, new File(call.number, content))));
+                        state, open, put(overwriteByPut(state, open.name), open.name, new File(call.number, content))));
     }
 
     List<Rule> closeNew(Call open, Call call, String content) {
@@ -246,7 +246,8 @@ final class DirectoryModel {
         if (seen != null
                 && edit.apply(seen.content()).equals(seen.content())
                 && (now == null || edited.equals(now.content()))) {
-            return end(state, OK);
+            // Even a truncation that would cut nothing is refused if the name has another file, or none.
+            return either(end(state, OK), isCurrent(state, open) ? NONE : by(SECOND_WRITER, end(state, CONFLICT)));
         } else if (isCurrent(state, open)) {
             boolean mayMeetClaim = anyBeside(
                     call, other -> other.kind == Kind.MOVES && other.name.equals(open.name) && mayReleaseClaim(other));
@@ -559,7 +560,7 @@ final class DirectoryModel {
 
     List<Rule> putKey(Call call, String content) {
         return change(state -> end(
-                overwrite(state, call.name)
+                overwriteByPut(state, call.name)
                         .withParentsOf(call.name)
                         .withFile(call.name, new File(call.number, content)),
                 OK));
@@ -594,6 +595,11 @@ final class DirectoryModel {
                         .anyMatch(move -> move.kind == Kind.MOVES
                                 && old.equals(state.seen().get(move.number)));
         return old != null && isMoving ? state.withOverwritten(old, true) : state;
+    }
+
+    /** A put sees the claim from format level 7 on. Only a plan, which also has failing nodes, may run at a lower level. */
+    private ModelState overwriteByPut(ModelState state, String name) {
+        return mayRefuseWrites ? overwrite(state, name) : state;
     }
 
     // Building blocks

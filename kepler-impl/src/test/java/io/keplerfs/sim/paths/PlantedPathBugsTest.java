@@ -85,7 +85,7 @@ class PlantedPathBugsTest {
     }
 
     @ParameterizedTest
-    @CsvSource("delete-ignores-a-claim, DELETE_OF_A_COPIED_SOURCE")
+    @CsvSource({"delete-ignores-a-claim, DELETE_OF_A_COPIED_SOURCE", "put-ignores-a-claim, PUT_OVER_A_CLAIMED_SOURCE"})
     @Tag("recorded")
     void aPlantedBugOfARareRaceIsFound(String bug, ScriptedRace race) {
         hunt(
