@@ -9,11 +9,14 @@ import io.keplerfs.DeleteOptions;
 import io.keplerfs.Durability;
 import io.keplerfs.FileInfo;
 import io.keplerfs.GetOptions;
+import io.keplerfs.IndeterminateException;
 import io.keplerfs.ListOptions;
 import io.keplerfs.Piece;
 import io.keplerfs.PreconditionFailedException;
 import io.keplerfs.PutOptions;
 import io.keplerfs.base.async.AsyncAppends;
+import io.keplerfs.base.async.ClientRequest;
+import io.keplerfs.base.async.Patience;
 import io.keplerfs.base.wire.FormatLevel;
 import io.keplerfs.cluster.rpc.MessageKind;
 import io.keplerfs.values.NodeId;
@@ -21,6 +24,8 @@ import io.keplerfs.values.VersionId;
 import java.io.ByteArrayInputStream;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
@@ -340,6 +345,35 @@ class FastWritesAndChangesTest {
         cluster.await(through(2).copyAsync("source", KEY, PutOptions.defaults()));
 
         assertThat(conflictsInTheEnd()).isEmpty();
+        assertThat(content()).isEqualTo("new ");
+    }
+
+    /** A node that is being drained commits a fast write at the owners. */
+    @Test
+    void theCopyOfAFastPutThatHasLostDoesNotRunAtTheOwners() {
+        putOld();
+        VersionId id = VersionId.notBefore(cluster.millis() - 500, 1);
+        ClientRequest request = new ClientRequest(Optional.of(id), false, OptionalLong.of(cluster.millis()));
+        whileCutOff(() -> through(1).putAsync(KEY, bytes("fast "), FAST.withVersion(id)));
+        cluster.put(2, KEY, bytes("new "));
+        assertThat(conflictsInTheEnd()).hasSize(1);
+        Patience client = new Patience() {
+            @Override
+            public boolean isOver() {
+                return false;
+            }
+
+            @Override
+            public Optional<ClientRequest> request() {
+                return Optional.of(request);
+            }
+        };
+
+        CompletableFuture<?> copy = client.bind(cluster.node(3).cluster)
+                .bucket(VirtualCluster.BUCKET)
+                .putAsync(KEY, bytes("fast "), PutOptions.defaults().withVersion(id));
+
+        assertThat(cluster.failureOf(copy)).isInstanceOf(IndeterminateException.class);
         assertThat(content()).isEqualTo("new ");
     }
 

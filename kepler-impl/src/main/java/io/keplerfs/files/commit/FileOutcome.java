@@ -122,9 +122,16 @@ public record FileOutcome(boolean existed, boolean versioned, boolean isMarker, 
         return Optional.of(Refusal.INVALID).filter(kind -> failure instanceof InvalidRequestException);
     }
 
-    /** Fails a request as its first attempt has failed. A refusal without details counts as a failed condition. */
+    /**
+     * Fails a request as its first attempt has failed. A refusal without details is that of a fast write which was acknowledged and has
+     * lost. A node that cannot take fast writes brings its copy here.
+     */
     static ChangeFunction.Decline refusedBefore(RegisterKey key, byte[] outcome) {
-        Refusal kind = outcome.length == 0 ? Refusal.CONDITION : new WireReader(outcome).constant(Refusal.class);
+        if (outcome.length == 0) {
+            return current -> new ChangeResult.Indeterminate(ManifestCommitter.name(key)
+                    + ": an earlier attempt of this request was a fast write, and a later version has replaced it");
+        }
+        Refusal kind = new WireReader(outcome).constant(Refusal.class);
         String earlier = ManifestCommitter.name(key) + ": an earlier attempt of this request was refused, because ";
         return current -> new ChangeResult.Rejected(
                 switch (kind) {

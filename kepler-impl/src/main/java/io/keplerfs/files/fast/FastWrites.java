@@ -20,6 +20,7 @@ import io.keplerfs.cluster.register.value.ChangeResult;
 import io.keplerfs.cluster.register.value.HybridClock;
 import io.keplerfs.cluster.register.value.ReadResult;
 import io.keplerfs.cluster.register.value.RegisterValue;
+import io.keplerfs.cluster.register.value.WriteRequest;
 import io.keplerfs.files.commit.FileChange;
 import io.keplerfs.files.commit.FileRules;
 import io.keplerfs.files.content.ReleaseTask;
@@ -623,7 +624,11 @@ public final class FastWrites {
         Terms terms = Terms.quorum(reupload.ballots(attempt.value()), TIMEOUT);
         return attempt.former().isPresent()
                 ? node.registers().repeat(pending.key(), pending.id(), change, terms)
-                : repetitions.deliver(pending, change, terms, () -> recentOverwrites.addAll(attempt.replaced()));
+                : repetitions.deliver(
+                        pending,
+                        change,
+                        terms.with(WriteRequest.delivery(pending.id(), node.nowMillis())),
+                        () -> recentOverwrites.addAll(attempt.replaced()));
     }
 
     private ChangeFunction.Decision decide(Attempt attempt, Set<VersionId> kept, RegisterValue current) {

@@ -46,6 +46,12 @@ public record WriteRequest(VersionId id, long notBeforeMillis, long timeMillis, 
         return new WriteRequest(id, notBefore, latestTime(id, nowMillis), 0, false);
     }
 
+    /** The delivery of a fast write. Its request may have been sent later than its id was made, and a copy must not count as new. */
+    public static WriteRequest delivery(VersionId id, long nowMillis) {
+        WriteRequest retry = retry(id, nowMillis);
+        return new WriteRequest(id, retry.notBeforeMillis, Math.max(retry.timeMillis, nowMillis), 0, false);
+    }
+
     /** A write that has come through a gateway. */
     public static WriteRequest of(ClientRequest client, VersionId id, long nowMillis) {
         long sentAt = possible(client.sentAtMillis(), nowMillis).orElse(0);
