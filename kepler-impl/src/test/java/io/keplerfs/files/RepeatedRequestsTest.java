@@ -188,8 +188,9 @@ class RepeatedRequestsTest {
     }
 
     @ParameterizedTest
-    @ValueSource(ints = {0, 3})
-    void aStoredIdIsJudgedByTheTimeOfSending(int secondsOnTheWay) {
+    @CsvSource({"SEVEN, 0", "SEVEN, 3", "SIX, 0"})
+    void aStoredIdIsJudgedByTheTimeOfSending(FormatLevel level, int secondsOnTheWay) {
+        cluster = new VirtualCluster(3, level);
         PutOptions options = firstAttempt();
         appendOthers(MANY);
         restart(1, 2, 3);
@@ -206,7 +207,7 @@ class RepeatedRequestsTest {
             }
         };
         Supplier<CompletableFuture<FileInfo>> request = () -> ((AsyncAppends)
-                        client.bind(cluster.node(1).bucket()))
+                        client.bind(cluster.node(1).cluster).bucket(VirtualCluster.BUCKET))
                 .appendAsync(KEY, new ByteArrayInputStream("paid;".getBytes(UTF_8)), options, AsyncAppends.Guard.OPEN);
         cluster.pass(Duration.ofSeconds(secondsOnTheWay));
 
