@@ -14,7 +14,7 @@ import org.springframework.core.io.Resource;
  * FileMove.of(database, "files/pets/",
  *         "SELECT id, old_name AS file_name FROM pet WHERE photo IS NULL AND old_name IS NOT NULL",
  *         row -> new FileSystemResource(directory.resolve((String) row.get("file_name"))),
- *         "UPDATE pet SET photo = :key WHERE id = :id AND photo IS NULL");
+ *         "UPDATE pet SET photo = :key WHERE id = :id AND photo IS NULL AND old_name = :file_name");
  * }</pre>
  *
  * <p>The move runs in the background once the rollout has ended, on one instance at a time. It stores each file as {@link
@@ -52,8 +52,8 @@ public final class FileMove {
      * @param rows returns the rows that have old content and no key, without that content. The optional columns {@code file_name} and
      *     {@code content_type} describe the file. The stored size must equal {@code file_size}, or without that column the length of the
      *     resource
-     * @param update sets {@code :key} in one row, and must change nothing if that row has a key by then. Each column of {@code rows} is a
-     *     parameter, such as {@code :id}
+     * @param update sets {@code :key} in one row, and must change nothing if that row has a key by then, or no longer has that old content.
+     *     Each column of {@code rows} is a parameter, such as {@code :id}
      * @throws IllegalArgumentException if the folder is malformed, or if the update lacks {@code :key}
      */
     public static FileMove of(DataSource database, String folder, String rows, Source content, String update) {
