@@ -167,6 +167,11 @@ class DownloadsTest {
             public int read() throws IOException {
                 throw failure;
             }
+
+            @Override
+            public int read(byte[] buffer, int offset, int length) throws IOException {
+                throw failure;
+            }
         };
         return Reflection.newProxy(
                 FileSnapshot.class,

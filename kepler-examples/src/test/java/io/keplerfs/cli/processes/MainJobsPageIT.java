@@ -33,6 +33,7 @@ class MainJobsPageIT {
     private static KeplerCluster cluster;
 
     @AutoClose
+    @SuppressWarnings("UnusedVariable") // JUnit closes it
     private static Nginx nginx;
 
     private static String proxy;

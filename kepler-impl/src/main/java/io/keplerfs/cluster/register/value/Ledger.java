@@ -260,6 +260,7 @@ public record Ledger(List<Entry> entries, long slotHorizonMillis, long otherHori
         return out.list(entries, (to, entry) -> write(to, entry, ofValue)).toBytes();
     }
 
+    @SuppressWarnings("EnumOrdinal") // the kinds are stored by their position
     private static void write(WireWriter out, Entry entry, VersionId ofValue) {
         boolean isOfValue = entry.id.equals(ofValue);
         boolean hasTimeOfId = entry.timeMillis == entry.id.notBeforeMillis().orElse(0);
