@@ -41,7 +41,10 @@ final class FileMoves implements SmartLifecycle, AutoCloseable {
         for (String name : beans.getBeanNamesForType(FileMove.class, false, false)) {
             FileMove move = beans.getBean(name, FileMove.class);
             requireSwept(name, move.plan().folder());
-            runners.put(name, newRunner(name, move));
+            // The rows of a lasting database would keep the keys of files that end with the test.
+            if (!properties.isForTestNode()) {
+                runners.put(name, newRunner(name, move));
+            }
         }
         runners.values().forEach(MoveRunner::start);
     }

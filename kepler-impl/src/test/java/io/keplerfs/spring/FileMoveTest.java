@@ -1,5 +1,11 @@
 package io.keplerfs.spring;
 
+import org.springframework.test.context.TestContextManager;
+import org.springframework.test.context.TestContext;
+import org.springframework.boot.test.context.SpringBootTest;
+import org.springframework.boot.autoconfigure.ImportAutoConfiguration;
+import org.springframework.context.annotation.Configuration;
+import org.springframework.context.annotation.Bean;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
@@ -100,6 +106,42 @@ class FileMoveTest {
                     assertThat(file.contentType()).isEqualTo("text/plain");
                     assertThat(file.metadata()).containsValue("b.txt");
                 });
+    }
+
+    @Configuration
+    @ImportAutoConfiguration(KeplerAutoConfiguration.class)
+    static class MovingApplication {
+        @Bean
+        DataSource database() {
+            return new DriverManagerDataSource("jdbc:h2:mem:" + UUID.randomUUID());
+        }
+
+        @Bean
+        FileMove photos(DataSource database) {
+            return FileMove.of(database, "files/pets/", ROWS, FOUR_BYTES, UPDATE);
+        }
+    }
+
+    @SpringBootTest(
+            classes = MovingApplication.class,
+            webEnvironment = SpringBootTest.WebEnvironment.NONE,
+            properties = {
+                "kepler.buckets=files",
+                "kepler.uploads.pets.path=files/pets/",
+                "kepler.uploads.pets.keys=SELECT 'pets/a' WHERE 1 = 0"
+            })
+    static class ApplicationTest {}
+
+    @Test
+    @Tag("gate")
+    void theNodeOfASpringTestMovesNothing() {
+        TestContext test = new TestContextManager(ApplicationTest.class).getTestContext();
+        try {
+            assertThat(test.getApplicationContext().getBean(FileMoves.class).progress())
+                    .isEmpty();
+        } finally {
+            test.markApplicationContextDirty(null);
+        }
     }
 
     @Test
