@@ -62,8 +62,8 @@ public final class FileMove {
     }
 
     /**
-     * Returns a move that waits for another number of instances with KeplerFS. Name all that you run, so that none of the former release
-     * changes the old content behind the move. A node that has neither seeds nor discovery, and a remote client, wait for none.
+     * Returns a move that waits for another number of instances with KeplerFS. It cannot see instances without KeplerFS, so add
+     * the bean once those have gone. A node that has neither seeds nor discovery, and a remote client, wait for none.
      *
      * @param count at least 1. The default is 3. From 3 on, the cluster must also be {@linkplain io.keplerfs.NodeHealth#redundant()
      *     redundant}
