@@ -381,6 +381,8 @@ class FastWritesAndChangesTest {
     @Test
     void aFastDeleteIsAConflictIfThePutBeforeItHasFollowedACrash() {
         putOld();
+        // A node reserves more time the longer it has run.
+        cluster.pass(Duration.ofMinutes(3));
         cluster.isolate(1);
         cluster.node(2).restart();
         cluster.pass(Duration.ofSeconds(3));

@@ -59,7 +59,9 @@ final class RepeatingProxy {
                     ? nodes.stream().filter(request.origin::equals).toList()
                     : List.of();
         }
-        if (nodes.isEmpty() || (hasMerged && !request.hasLedger)) {
+        // The records of uploads stay behind in a merge.
+        if (nodes.isEmpty()
+                || (hasMerged && (!request.hasLedger || request.name().equals("completeAsync")))) {
             return failedFuture(new UnavailableException("the proxy has given up"));
         } else if (hasMerged) {
             world.count(pool.plan.isMerging() ? "copy during a merge" : "copy after a merge");
