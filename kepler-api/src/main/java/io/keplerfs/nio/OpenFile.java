@@ -333,7 +333,11 @@ abstract sealed class OpenFile implements Channel permits AppendingFile, Seekabl
         for (OpenFile other : path.getFileSystem().writersOf(path)) {
             if (other != this && other.state.hasChanges() && isCurrent() && other.storeIfCurrent()) {
                 stored.add(other);
-                reload();
+                // An append goes to the next file if somebody has just moved this one.
+                if (!other.request.appends()
+                        || other.seen().map(FileInfo::fileId).equals(seen().map(FileInfo::fileId))) {
+                    reload();
+                }
             }
         }
         return stored;

@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.nio.file.StandardCopyOption.COPY_ATTRIBUTES;
 import static java.nio.file.StandardCopyOption.REPLACE_EXISTING;
 import static java.nio.file.StandardOpenOption.APPEND;
+import static java.nio.file.StandardOpenOption.CREATE;
 import static java.nio.file.StandardOpenOption.WRITE;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatCode;
@@ -105,6 +106,20 @@ class FileIdentityTest {
             assertThatThrownBy(() -> channel.truncate(3)).isInstanceOf(FileSystemException.class);
             assertThat(channel.isOpen()).isTrue();
         }
+    }
+
+    @Test
+    void aTruncationDoesNotFollowItsOwnAppenderIntoTheNextLog() throws IOException {
+        Path overtaken = INSTANCES
+                .before("append", () -> Files.move(theirs, theirs.resolveSibling("g")))
+                .resolve("f");
+        try (FileChannel appender = FileChannel.open(overtaken, CREATE, APPEND);
+                FileChannel channel = FileChannel.open(overtaken, WRITE)) {
+            appender.write(UTF_8.encode("next log"));
+
+            assertThatThrownBy(() -> channel.truncate(4)).isInstanceOf(FileSystemException.class);
+        }
+        assertThat(theirs).hasContent("next log");
     }
 
     @Test
