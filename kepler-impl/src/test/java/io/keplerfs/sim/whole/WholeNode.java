@@ -1,5 +1,6 @@
 package io.keplerfs.sim.whole;
 
+import io.keplerfs.PreconditionFailedException;
 import io.keplerfs.KeplerCluster;
 import io.keplerfs.access.SignedLink;
 import io.keplerfs.base.async.CompletionFailures;
@@ -283,7 +284,9 @@ public class WholeNode {
             refusedStart =
                     Optional.ofNullable(refusal).map(CompletionFailures::unwrap).map(Throwable::getMessage);
             if (refusal != null) {
-                loop.execute(this::crash);
+                // A supervisor repeats a start that has failed at the disk. A refused one would only be refused again.
+                boolean isRefused = CompletionFailures.unwrap(refusal) instanceof PreconditionFailedException;
+                loop.execute(isRefused ? this::crash : () -> startAgain("failed starts"));
             }
         });
         lifted.thenCompose(done -> built.isAlone(address.host(), address.transferPort()))
