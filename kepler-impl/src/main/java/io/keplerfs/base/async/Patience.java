@@ -39,6 +39,9 @@ public interface Patience {
         return Optional.empty();
     }
 
+    /** Is told that the answer describes a stored version, which any caller can claim by its id, and not what this caller has sent. */
+    default void answersFromStore() {}
+
     /** An API object whose writes can follow a patience. */
     interface Follower<A> {
         A within(Patience patience);

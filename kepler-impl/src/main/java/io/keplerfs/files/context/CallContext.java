@@ -165,6 +165,11 @@ public final class CallContext implements Patience {
     }
 
     @Override
+    public void answersFromStore() {
+        client.answersFromStore();
+    }
+
+    @Override
     public long nanosLeft() {
         return client.nanosLeft();
     }

@@ -202,12 +202,13 @@ public record FileCommitter(
         boolean isOwn = FileOutcome.in(done, written.file().version())
                 .map(outcome -> outcome.fits(sent))
                 .orElse(!done.value().hasLedger());
-        return isOwn
-                ? completedFuture(written)
-                : answers()
-                        .describe(
-                                put.register(), done, written.file(), put.call().left())
-                        .thenApply(file -> new Written(file, done));
+        if (isOwn) {
+            return completedFuture(written);
+        }
+        put.call().answersFromStore();
+        return answers()
+                .describe(put.register(), done, written.file(), put.call().left())
+                .thenApply(file -> new Written(file, done));
     }
 
     FirstAnswers answers() {
@@ -225,6 +226,7 @@ public record FileCommitter(
         VersionId version = put.options().version().get();
         // The content may have taken any time.
         put.call().deadline.restart();
+        put.call().answersFromStore();
         return answers()
                 .refuse(put.register(), version, termsOf(put, version, BallotWindow.ANY), failure)
                 .thenCompose(done -> answers()

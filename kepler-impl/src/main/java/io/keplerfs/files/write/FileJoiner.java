@@ -101,6 +101,9 @@ public final class FileJoiner {
                                 ForbiddenException.class,
                                 refused -> failedFuture(explained(refused, bucket, key, pieces.get(0)))))
                 : joinAll(bucket, key, pieces, options, call);
+        if (options.isRetry()) {
+            call.answersFromStore();
+        }
         return (options.isRetry() ? written.thenCompose(file -> asStored(file, call.left())) : written)
                 .exceptionallyCompose(Futures.recover(
                         KeplerException.class,

@@ -35,6 +35,7 @@ public final class ClientPatience implements Patience {
     private volatile CompletableFuture<?> probed = completedFuture(true);
 
     private volatile Optional<ClientRequest> request = Optional.empty();
+    private volatile boolean isAnsweredFromStore;
     private volatile long lookedNanos;
     private volatile long limitNanos = Long.MAX_VALUE;
     private volatile long sinceNanos;
@@ -66,6 +67,15 @@ public final class ClientPatience implements Patience {
     @Override
     public Optional<ClientRequest> request() {
         return request;
+    }
+
+    @Override
+    public void answersFromStore() {
+        isAnsweredFromStore = true;
+    }
+
+    public boolean isAnsweredFromStore() {
+        return isAnsweredFromStore;
     }
 
     /** Leaves out the time until the next commit begins. For work whose client expects it to take long, such as a copy. */

@@ -127,7 +127,7 @@ record CopyRoute(Admission admission) {
         if (!to.has("upload") && !to.has("part")) {
             WebExchange.Step<PutOptions> join = all -> exchange.then(
                     exchange.join(() -> bucket.joinAsync(key, pieces, all)),
-                    file -> exchange.answer(FileUpload.reply(exchange, shown(exchange, file, options), options)));
+                    file -> exchange.answer(FileUpload.reply(exchange, file, options)));
             if (isCopyOfAnother(pieces, bucket.name(), key)) {
                 exchange.attempt(() -> join.accept(options));
             } else {
@@ -149,22 +149,5 @@ record CopyRoute(Admission admission) {
                 && !ReservedKeys.isDraft(pieces.get(0).key())
                 && !(pieces.get(0).bucket().equals(bucket)
                         && pieces.get(0).key().equals(key));
-    }
-
-    /** A retry describes the stored version, and a caller can claim any version as its own. So that needs the right to read. */
-    private static FileInfo shown(Exchange exchange, FileInfo file, PutOptions options) {
-        return !options.isRetry() || exchange.mayRead(file)
-                ? file
-                : new FileInfo(
-                        file.bucket(),
-                        file.key(),
-                        0,
-                        file.version(),
-                        options.contentType(),
-                        options.metadata(),
-                        file.modifiedAt(),
-                        file.receipt(),
-                        Notes.NONE,
-                        false);
     }
 }

@@ -1,5 +1,6 @@
 package io.keplerfs.gateway.http.routes;
 
+import io.keplerfs.Notes;
 import io.keplerfs.Bucket;
 import io.keplerfs.FileInfo;
 import io.keplerfs.PutOptions;
@@ -70,8 +71,25 @@ final class FileUpload {
     /** The status is 201 only after If-None-Match, because other puts do not know whether the file existed. */
     static Reply reply(Exchange exchange, FileInfo written, PutOptions options) {
         HttpResponseStatus status = options.onlyIfAbsent() ? HttpResponseStatus.CREATED : HttpResponseStatus.OK;
-        Reply reply = exchange.describe(status, written);
+        Reply reply = exchange.describe(status, shown(exchange, written, options));
         reply.headers().set(HttpHeaderNames.ETAG, EntityTag.quoted(written.etag()));
         return reply;
+    }
+
+    /** A repetition may describe the stored version, and a caller can claim any version as its own. So that needs the right to read. */
+    private static FileInfo shown(Exchange exchange, FileInfo file, PutOptions options) {
+        return !exchange.patience().isAnsweredFromStore() || exchange.mayRead(file)
+                ? file
+                : new FileInfo(
+                        file.bucket(),
+                        file.key(),
+                        0,
+                        file.version(),
+                        options.contentType(),
+                        options.metadata(),
+                        file.modifiedAt(),
+                        file.receipt(),
+                        Notes.NONE,
+                        false);
     }
 }
