@@ -55,10 +55,12 @@ public record WriteRequest(VersionId id, long notBeforeMillis, long timeMillis, 
     /** A write that has come through a gateway. */
     public static WriteRequest of(ClientRequest client, VersionId id, long nowMillis) {
         long sentAt = possible(client.sentAtMillis(), nowMillis).orElse(0);
+        // A first attempt that is still on its way may tell a later time than the id does.
+        long lastSentAt = client.isRetry() ? Math.max(sentAt, nowMillis) : sentAt;
         return new WriteRequest(
                 id,
                 possible(client.timeOf(id), nowMillis).orElse(nowMillis - DAY_MILLIS),
-                Math.max(sentAt, latestTime(id, nowMillis)),
+                Math.max(lastSentAt, latestTime(id, nowMillis)),
                 client.isRetry() ? 0 : sentAt,
                 false);
     }
