@@ -221,14 +221,14 @@ record BucketRestore(
                 boolean hasNewId = isLost;
                 boolean versioned;
                 try {
-                    versioned = write(version, restored, newest, hasNewId, written);
+                    versioned = write(version, restored, newest, hasNewId, newest.isEmpty(), written);
                 } catch (IndeterminateException forgotten) {
-                    // The owners of a busy file that was deleted cannot tell whether they have had the old id.
-                    if (!readsSetAside() || newest.isPresent() || file.versioned() || version.isMarker()) {
+                    // The owners cannot tell whether they have had an id that is older than their horizon.
+                    if (newest.isPresent() || version.isMarker()) {
                         throw forgotten;
                     }
-                    hasNewId = true;
-                    versioned = write(version, restored, newest, hasNewId, written);
+                    hasNewId = hasNewId || (readsSetAside() && !file.versioned());
+                    versioned = write(version, restored, newest, hasNewId, false, written);
                 }
                 // Owners that remember the id of a version take the write for a repetition, and store nothing.
                 if (!hasNewId
@@ -301,12 +301,14 @@ record BucketRestore(
      * Returns whether the version is versioned now.
      *
      * @param hasNewId true if no owner can tell what became of the old id, for example because the version replaces a stand-in
+     * @param isRetry whether the write is indeterminate if the owners may have forgotten the old id
      */
     private boolean write(
             SalvagedVersion version,
             Optional<SalvagedVersion> restored,
             Optional<FileVersion> newest,
             boolean hasNewId,
+            boolean isRetry,
             Notes notes)
             throws IOException {
         FileInfo file = version.info();
@@ -323,7 +325,7 @@ record BucketRestore(
         PutOptions condition = etag.map(PutOptions::ifMatch).orElse(PutOptions.ifAbsent());
         // Owners cannot tell whether they have forgotten a write with an old id, once they have forgotten any.
         if (!hasNewId) {
-            condition = newest.isEmpty() ? condition.retryOf(file.version()) : condition.withVersion(file.version());
+            condition = isRetry ? condition.retryOf(file.version()) : condition.withVersion(file.version());
         }
         condition = token.isPresent() ? condition.withFencingToken(token.getAsLong()) : condition;
         UnaryOperator<PutOptions> meaning = MirrorBookkeeping.includes(file.key())
