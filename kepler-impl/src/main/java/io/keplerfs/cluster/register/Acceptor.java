@@ -228,6 +228,7 @@ public final class Acceptor {
      *       also gives up its vote for a value that the old owner lacked when it promised.
      *   <li>If the newer value {@linkplain RegisterValue#mayHideOthers may hide others}, the row keeps the horizon and the fencing token
      *       of the older one. They stand beside the value, because a ballot has only one value.
+     *   <li>A first value that a retry has {@linkplain RegisterValue#isOvertakenIn overtaken} leaves only its promise.
      * </ul>
      *
      * <p>See docs/internals/protocol.md#moving-registers.
@@ -238,7 +239,7 @@ public final class Acceptor {
         if (!row.key().equals(old.key())) {
             throw new IllegalArgumentException("cannot merge " + old.key() + " into " + row.key());
         }
-        boolean newer = old.accepted().compareTo(row.accepted()) > 0;
+        boolean newer = old.accepted().compareTo(row.accepted()) > 0 ? !isOvertaken(old, row) : isOvertaken(row, old);
         RegisterRow source = newer ? old : row;
         Ballot promised = later(row.promised(), old.promised());
         WriteHistory known = WriteHistory.decode(row.memory());
@@ -262,6 +263,10 @@ public final class Acceptor {
                 source.value(),
                 history.encode(),
                 RegisterValue.listedBytes(source.value()));
+    }
+
+    private static boolean isOvertaken(RegisterRow higher, RegisterRow lower) {
+        return RegisterValue.headOf(higher.value()).isOvertakenIn(RegisterValue.headOf(lower.value()));
     }
 
     /** Whether {@link #merge} needs the value of an old row that has accepted this ballot. */

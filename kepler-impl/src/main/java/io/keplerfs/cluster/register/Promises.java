@@ -68,18 +68,27 @@ record Promises(OwnerSets owners, Map<NodeId, Promised> answers) {
             return newest.withLedger(Ledger.EMPTY.forgetting(horizons.floorMillis()));
         }
         List<RegisterValue> hidden = olderValues();
-        // Without all ledgers, nobody can tell which of the older values was chosen.
-        RegisterValue whole = newest.hasLedger()
-                        && horizons.hiddenUpToMillis() == 0
-                        && hidden.stream().allMatch(RegisterValue::hasLedger)
+        boolean hasAllLedgers = newest.hasLedger()
+                && horizons.hiddenUpToMillis() == 0
+                && hidden.stream().allMatch(RegisterValue::hasLedger);
+        RegisterValue whole = hidden.stream()
+                .filter(older -> !older.isFirstValue())
+                .reduce((earlier, later) -> later)
+                .filter(newest::isOvertakenIn)
+                .orElseGet(() -> covering(hidden, newest, hasAllLedgers));
+        return whole.withLedger(whole.ledger().forgetting(horizons.latestMillis()))
+                .fenced(fence);
+    }
+
+    /** Without all ledgers, nobody can tell which of the older values was chosen. */
+    private static RegisterValue covering(List<RegisterValue> hidden, RegisterValue newest, boolean hasAllLedgers) {
+        return hasAllLedgers
                 ? after(hidden, newest)
                 : newest.withLedger(hidden.stream()
                         .map(older -> older.ledger().latestMillis())
                         .reduce(Math::max)
                         .map(newest.ledger()::forgetting)
                         .orElse(newest.ledger()));
-        return whole.withLedger(whole.ledger().forgetting(horizons.latestMillis()))
-                .fenced(fence);
     }
 
     /** Whether the promises have two first values, of which the older may have been chosen. A further promise may rule that out. */
@@ -110,11 +119,9 @@ record Promises(OwnerSets owners, Map<NodeId, Promised> answers) {
      * with promises had them before any majority could accept the first value. Of two first values, either may have been chosen.
      */
     private static RegisterValue after(List<RegisterValue> hidden, RegisterValue first) {
-        RegisterValue promised = RegisterValue.NONE;
         Ledger ledger = Ledger.EMPTY;
         for (RegisterValue older : hidden) {
             if (!older.isFirstValue()) {
-                promised = older;
                 ledger = older.ledger();
                 continue;
             }
@@ -123,10 +130,6 @@ record Promises(OwnerSets owners, Map<NodeId, Promised> answers) {
                     ledger = ledger.with(new Ledger.Entry(entry.id(), entry.timeMillis(), Ledger.Verdict.HIDDEN));
                 }
             }
-        }
-        // A retry with a lower ballot has overtaken the first value, which therefore was never chosen.
-        if (promised.ledger().find(first.id()).isPresent()) {
-            return promised;
         }
         for (Ledger.Entry entry : first.ledger().entries()) {
             ledger = ledger.with(entry);

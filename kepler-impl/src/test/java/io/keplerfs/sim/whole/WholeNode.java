@@ -1,7 +1,7 @@
 package io.keplerfs.sim.whole;
 
-import io.keplerfs.PreconditionFailedException;
 import io.keplerfs.KeplerCluster;
+import io.keplerfs.PreconditionFailedException;
 import io.keplerfs.access.SignedLink;
 import io.keplerfs.base.async.CompletionFailures;
 import io.keplerfs.base.async.Listeners;

@@ -4,8 +4,6 @@ import com.google.gson.JsonObject;
 import io.keplerfs.Bucket;
 import io.keplerfs.Copy;
 import io.keplerfs.CopyResult;
-import io.keplerfs.FileInfo;
-import io.keplerfs.Notes;
 import io.keplerfs.PartUpload;
 import io.keplerfs.Piece;
 import io.keplerfs.PutOptions;

@@ -1,8 +1,8 @@
 package io.keplerfs.gateway.http.routes;
 
-import io.keplerfs.Notes;
 import io.keplerfs.Bucket;
 import io.keplerfs.FileInfo;
+import io.keplerfs.Notes;
 import io.keplerfs.PutOptions;
 import io.keplerfs.access.UploadLink;
 import io.keplerfs.gateway.http.call.Exchange;
