@@ -176,11 +176,10 @@ class RacingStepsTest {
         assertThat(INSTANCES.keys()).containsExactly("b");
     }
 
-    /** A put without a condition wipes out the proof that the copy has happened, unless the bucket keeps that version. */
+    /** The ledger of the target still proves that the copy has happened. */
     @ParameterizedTest
-    @CsvSource({"EMBEDDED, true", "REMOTE, true", "VERSIONED, false"})
-    void theSourceOfADeadMoverIsKeptIfNobodyCanTellThatItWasCopied(Instances.Setup setup, boolean isKept)
-            throws IOException {
+    @CsvSource({"EMBEDDED", "REMOTE", "VERSIONED"})
+    void theSourceOfADeadMoverGoesAlthoughAPutHasReplacedItsCopy(Instances.Setup setup) throws IOException {
         Path root = INSTANCES.begin(setup);
         put("a", "");
         crashInMove("delete", "a", "b");
@@ -188,10 +187,10 @@ class RacingStepsTest {
 
         put("b", "");
 
-        assertThat(TestFiles.names(root)).isEqualTo(isKept ? List.of("a", "b") : List.of("b"));
+        assertThat(TestFiles.names(root)).containsExactly("b");
         assertThat(root.resolve("b")).hasContent("b");
         Files.writeString(root.resolve("a"), "!", CREATE, APPEND);
-        assertThat(root.resolve("a")).hasContent(isKept ? "a!" : "!");
+        assertThat(root.resolve("a")).hasContent("!");
     }
 
     @Test
