@@ -252,7 +252,9 @@ class WaysInTest {
     }
 
     private static String quota(Way way) throws Exception {
-        Bucket bucket = newBucket(PLAIN);
+        // A move adds bytes only if its source stays as an older version.
+        boolean isMove = way.name().equals("`move`");
+        Bucket bucket = newBucket(isMove ? PLAIN.withVersioning(BucketSettings.Versioning.ON) : PLAIN);
         Quotas quotas = ClusterAdmin.of(ways.cluster).quotas();
         quotas.set(bucket.name(), Quota.NONE.withBytes(CONTENT.length * 3L / 2));
         quotas.count(bucket.name());
