@@ -73,7 +73,7 @@ final class UploadSweeps implements SmartLifecycle, AutoCloseable {
         this.clusters = clusters;
         this.beans = beans;
         this.ownName = ownName;
-        this.attachments = Suppliers.memoize(this::findAttachments)::get;
+        this.attachments = Suppliers.memoize(this::findAttachments);
         this.entries = new ConcurrentSkipListMap<>(UploadSettings.all(properties));
         entries.forEach((name, entry) -> protect(name, entry.path(), KeplerProperties.PREFIX + entry.property()));
     }

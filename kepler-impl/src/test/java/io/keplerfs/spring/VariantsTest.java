@@ -59,7 +59,7 @@ class VariantsTest {
     private final CountDownLatch mayEnd = new CountDownLatch(1);
     private final VariantWriter stalling = (in, out) -> {
         upperCase.write(in, out);
-        Uninterruptibles.awaitUninterruptibly(mayEnd, PATIENCE);
+        var unused = Uninterruptibles.awaitUninterruptibly(mayEnd, PATIENCE);
     };
     private final List<Thread> callers = new ArrayList<>();
     private Bucket files;

@@ -93,11 +93,11 @@ public final class MoveRunner implements AutoCloseable {
         try {
             return step();
         } catch (KeplerException unavailable) {
-            become("waiting for the cluster", unavailable.getMessage());
+            become("waiting for the cluster", String.valueOf(unavailable.getMessage()));
             return LONGEST_WAIT;
         } catch (RuntimeException failure) {
             String cause = failure instanceof InvalidDataAccessApiUsageException
-                    ? failure.getMessage()
+                    ? String.valueOf(failure.getMessage())
                     : failure.getClass().getSimpleName() + ", as the log of this instance explains";
             if (!isClosed && progress.become("failed", cause)) {
                 log.error("the move '{}' has failed, and tries again later", name, failure);

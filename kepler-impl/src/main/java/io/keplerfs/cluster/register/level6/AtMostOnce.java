@@ -197,7 +197,7 @@ public record AtMostOnce(Write write, List<Attempt> attempts, int sends, Finding
     public static boolean mayBeRepetition(
             VersionId write, boolean namesItsBase, RegisterValue current, long nowMillis) {
         boolean namesEveryWrite = current.forgottenUpTo() == 0 && current.overwrittenAt() == 0;
-        return namesEveryWrite || namesItsBase ? current.names(write) : !isRuledOut(write, current, nowMillis);
+        return (namesEveryWrite || namesItsBase) ? current.names(write) : !isRuledOut(write, current, nowMillis);
     }
 
     /** Whether the ancestors prove that a write has not led to this value. An id from a clock that is over a second ahead proves nothing. */
