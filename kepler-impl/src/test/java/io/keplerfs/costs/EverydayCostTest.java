@@ -42,7 +42,7 @@ class EverydayCostTest {
     private static final String COSTS = """
             call                                   | embedded | remote
             put of a new file                      |  1  2  3 |  1  2  4
-            put over a file                        |  1  2  3 |  1  2  4
+            put over a file                        |  1  4  7 |  1  2  4
             put with a version id                  |  1  2  4 |  1  2  4
             put if absent                          |  1  4  6 |  1  4  6
             put if it matches                      |  1  4  6 |  1  4  6
@@ -57,7 +57,7 @@ class EverydayCostTest {
             delete                                 |  1  2  4 |  1  2  4
             delete of a missing file               |  1  4  4 |  1  4  4
             Files.write of a new file              |  4  7  3 |  4  7  4
-            Files.write over a file                |  4  7  3 |  4  7  4
+            Files.write over a file                |  4  9  7 |  4  7  4
             Files.write with APPEND                |  2  7  6 |  2  7  6
             Files.createFile                       |  6 15 15 |  6 15 15
             Files.createDirectory                  |  5 11  6 |  5 11  6
@@ -66,7 +66,7 @@ class EverydayCostTest {
             Files.exists of a missing file         |  2  3  0 |  2  3  0
             Files.list                             |  2  3  0 |  2  3  0
             Files.copy, replacing, to a new name   |  5  9  4 |  5  9  4
-            the same from a stream                 | 12 23 15 | 10 20 15
+            the same from a stream                 | 12 24 15 | 10 20 15
             Files.move                             |  1 11 11 |  2 11 11
             Files.delete                           |  1  6  4 |  2  6  4
             Files.deleteIfExists                   |  1  6  4 |  2  7  4

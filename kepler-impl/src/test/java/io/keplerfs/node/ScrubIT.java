@@ -1,5 +1,6 @@
 package io.keplerfs.node;
 
+import io.keplerfs.cluster.register.value.RegisterValue;
 import static io.keplerfs.node.DiskCluster.content;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
@@ -261,8 +262,14 @@ class ScrubIT {
                     assertThat(cluster.read(node, "note")).containsExactly(7);
                 }
 
-                await().atMost(DiskCluster.PATIENCE)
-                        .untilAsserted(() -> assertThat(valueOf("note", sql)).isEqualTo(value));
+                // A value that was written back is no first value any more, so its flags differ.
+                RegisterValue sound = RegisterValue.decode(value);
+                await().atMost(DiskCluster.PATIENCE).untilAsserted(() -> {
+                    RegisterValue repaired = RegisterValue.decode(valueOf("note", sql));
+                    assertThat(repaired.id()).isEqualTo(sound.id());
+                    assertThat(repaired.payload()).isEqualTo(sound.payload());
+                    assertThat(repaired.ledger().isDone(sound.id())).isTrue();
+                });
             }
             assertThat(cluster.read(0, "note")).containsExactly(7);
         }
