@@ -1,6 +1,5 @@
 package io.keplerfs.node;
 
-import io.keplerfs.cluster.register.value.RegisterValue;
 import static io.keplerfs.node.DiskCluster.content;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
@@ -10,6 +9,7 @@ import io.keplerfs.PutOptions;
 import io.keplerfs.UnavailableException;
 import io.keplerfs.admin.ClusterAdmin;
 import io.keplerfs.backend.disk.tables.SqlTransaction;
+import io.keplerfs.cluster.register.value.RegisterValue;
 import io.keplerfs.cluster.repair.context.RetentionTimes;
 import io.keplerfs.spi.ChunkRow;
 import io.keplerfs.values.ChunkId;

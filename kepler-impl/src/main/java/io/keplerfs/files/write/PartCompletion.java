@@ -126,17 +126,27 @@ public final class PartCompletion {
     private CompletableFuture<FileInfo> unlessDone(
             Optional<SortedMap<Integer, String>> choice,
             Function<PartUploadRecord, CompletableFuture<FileInfo>> ifOpen) {
-        return records.settled(name, call.left())
-                .thenCompose(found -> PartUploadRecords.require(name, found))
-                .thenCompose(record -> {
-                    if (record.state() == State.OPEN) {
-                        return ifOpen.apply(record);
-                    }
-                    String completed = record.attempt().orElseThrow().choice();
-                    return choice.isEmpty() || hashOf(choice.get()).equals(completed)
-                            ? completedFuture(record.file(name))
-                            : failedFuture(new PreconditionFailedException(name + " was completed with other parts"));
-                });
+        return records.settled(name, call.left()).thenCompose(found -> {
+            if (found.isEmpty()) {
+                return earlierAttempt();
+            }
+            PartUploadRecord record = found.get();
+            if (record.state() == State.OPEN) {
+                return ifOpen.apply(record);
+            }
+            String completed = record.attempt().orElseThrow().choice();
+            return choice.isEmpty() || hashOf(choice.get()).equals(completed)
+                    ? completedFuture(record.file(name))
+                    : failedFuture(new PreconditionFailedException(name + " was completed with other parts"));
+        });
+    }
+
+    /** The record is gone, as after a merge. The file may still know that an earlier attempt has completed the upload. */
+    private CompletableFuture<FileInfo> earlierAttempt() {
+        return buckets.registerOf(BucketNames.bucketOf(name.bucket()), name.key(), call.left())
+                .thenCompose(file -> parts.put()
+                        .committer()
+                        .refuse(new PutTarget(file, given, call), PartUploadRecords.missing(name)));
     }
 
     private CompletableFuture<SortedMap<Integer, String>> check(

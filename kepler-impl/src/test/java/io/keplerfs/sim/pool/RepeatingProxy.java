@@ -59,9 +59,7 @@ final class RepeatingProxy {
                     ? nodes.stream().filter(request.origin::equals).toList()
                     : List.of();
         }
-        // The records of uploads stay behind in a merge.
-        if (nodes.isEmpty()
-                || (hasMerged && (!request.hasLedger || request.name().equals("completeAsync")))) {
+        if (nodes.isEmpty() || (hasMerged && !request.hasLedger)) {
             return failedFuture(new UnavailableException("the proxy has given up"));
         } else if (hasMerged) {
             world.count(pool.plan.isMerging() ? "copy during a merge" : "copy after a merge");
