@@ -9,6 +9,7 @@ import io.keplerfs.NotFoundException;
 import io.keplerfs.inner.UploadPath;
 import io.keplerfs.inner.Variants;
 import io.keplerfs.jdbc.SweepReport.Count;
+import io.keplerfs.settings.Settings;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -35,6 +36,9 @@ final class Sweep {
 
     /** Enough to share the syncs of the commit log, and few enough to leave room for the writes of clients. */
     private static final int FILES_PER_BATCH = 16;
+
+    /** A copy of an inline file carries its content, and the calls of clients wait behind it on the connections and in the commit log. */
+    private static final int BYTES_PER_BATCH = Settings.MOST_INLINE_BYTES;
 
     /** The longest rest. A request that has waited for a failed node has cost the others nothing. */
     private static final Duration LONGEST_REST = Duration.ofSeconds(1);
@@ -417,13 +421,31 @@ final class Sweep {
                     .filter(file -> path.covers(file.key()) && chosen.test(file))
                     .toList();
             rest(asked);
-            for (int from = 0; from < files.size(); from += FILES_PER_BATCH) {
+            for (List<FileInfo> batch : inBatches(files)) {
                 Instant sent = clock.now();
-                action.run(files.subList(from, Math.min(files.size(), from + FILES_PER_BATCH)));
+                action.run(batch);
                 rest(sent);
             }
             next = page.next().map(first::withAfter);
         }
+    }
+
+    private static List<List<FileInfo>> inBatches(List<FileInfo> files) {
+        List<List<FileInfo>> batches = new ArrayList<>();
+        List<FileInfo> batch = new ArrayList<>();
+        long bytes = 0;
+        for (FileInfo file : files) {
+            // A larger file is never inline, and its copy shares its chunks.
+            long carried = file.sizeBytes() <= Settings.MOST_INLINE_BYTES ? file.sizeBytes() : 0;
+            if (batches.isEmpty() || batch.size() == FILES_PER_BATCH || bytes + carried > BYTES_PER_BATCH) {
+                batch = new ArrayList<>();
+                batches.add(batch);
+                bytes = 0;
+            }
+            batch.add(file);
+            bytes += carried;
+        }
+        return batches;
     }
 
     private void rest(Instant busySince) throws KeplerException, InterruptedException {
