@@ -92,7 +92,7 @@ class UpgradeIT {
             for (Daemon node : nodes.all()) {
                 writes.verifyThrough(node);
             }
-            assertThat(nodes.logs()).doesNotContain(" ERROR ");
+            assertThat(nodes.logs()).doesNotContain(" ERROR ", "malformed");
         } catch (Exception | AssertionError failure) {
             System.out.println(nodes.logs());
             throw failure;
@@ -101,6 +101,7 @@ class UpgradeIT {
 
     /** No format level guards the size of inline files. So the last release must work with those of a new node, also after the way back. */
     @Test
+    @Tag("gate")
     @Timeout(value = 10, unit = TimeUnit.MINUTES)
     void anOlderNodeServesAndChangesLargeInlineFiles() throws Exception {
         ReleasedJar old = ReleasedJar.last();
@@ -126,7 +127,7 @@ class UpgradeIT {
             mixed.awaitRedundant();
 
             files.verifyThrough(mixed.c());
-            assertThat(mixed.logs()).doesNotContain(" ERROR ");
+            assertThat(mixed.logs()).doesNotContain(" ERROR ", "malformed");
         }
     }
 

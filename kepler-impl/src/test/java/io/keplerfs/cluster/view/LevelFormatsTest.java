@@ -88,6 +88,17 @@ class LevelFormatsTest {
     }
 
     @Test
+    void theAnnouncementOfTheLastReleaseEndsWithAFlagInPlaceOfTheDuty() {
+        WireWriter fields =
+                new WireWriter().text("0.1.0-M8").uint(1).uint(6).uint(6).int64(5);
+        byte[] told = LevelHold.NONE.write(fields).bool(true).toBytes();
+
+        assertThat(Announcement.read(new WireReader(new WireWriter().bytes(told).toBytes())))
+                .isEqualTo(new Announcement(
+                        new Release("0.1.0-M8", 1, 6), 6, Duration.ofMillis(5), LevelHold.NONE, BackupDuty.UNTOLD));
+    }
+
+    @Test
     void aLaterReleaseMayAddToItsAnnouncement() {
         WireWriter fields = new WireWriter()
                 .text("9.0")

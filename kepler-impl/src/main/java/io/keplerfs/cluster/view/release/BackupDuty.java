@@ -26,8 +26,9 @@ public record BackupDuty(boolean awaitsRestore, Writes writes) {
         NEED_BACKUP
     }
 
+    /** 0.1.0-M8 has a single byte in this place, which means nothing from its level on. */
     public static BackupDuty read(WireReader in) {
-        return in.remaining() == 0 ? UNTOLD : new BackupDuty(in.bool(), in.constant(Writes.class));
+        return in.remaining() < 2 ? UNTOLD : new BackupDuty(in.bool(), in.constant(Writes.class));
     }
 
     public WireWriter write(WireWriter out) {
