@@ -55,9 +55,9 @@ final class ClassArchive {
         }
         Set<String> classes = new LinkedHashSet<>();
         for (String list : List.of("node-a", "node-b", "status", "ls")) {
-            // The numbers of the classes in two lists would collide.
-            Files.readAllLines(home.resolve(list + ".txt"))
-                    .forEach(line -> classes.add(line.replaceFirst(" id: .*", "")));
+            List<String> lines = Files.readAllLines(home.resolve(list + ".txt"));
+            // A process may end in the middle of its last line. The numbers of the classes in two lists would collide.
+            lines.subList(0, lines.size() - 1).forEach(line -> classes.add(line.replaceFirst(" id: .*", "")));
         }
         return List.copyOf(classes);
     }
