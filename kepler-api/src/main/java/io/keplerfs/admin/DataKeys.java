@@ -18,16 +18,15 @@ public interface DataKeys {
 
     /**
      * What was found. Files with a key of an S3 client (SSE-C) do not count. Nor do the encrypted files that a mirror has sent to
-     * this cluster, which keep the keys of their source.
+     * this cluster, which keep the keys of their source, unless that is an old key of this cluster too.
      *
      * @param current data keys that the first key of their name had wrapped already
      * @param rewrapped those that it wraps now
-     * @param left those that an old key still wraps: of open uploads, of conflicts, and of files that changed meanwhile. A node
+     * @param left those that an old key still wraps: of open uploads, of conflicts, of such copies, and of files that changed meanwhile. A node
      *     also counts as one if it has another first key, is unreachable, or has a running put or a pending fast
      *     write under an old key
      * @param unreadable those that no key of the node unwraps
-     * @param examples names up to {@value #MOST_EXAMPLES} of the last two kinds, and of the buckets in which copies of a mirror
-     *     have an old key, for people
+     * @param examples names up to {@value #MOST_EXAMPLES} of the last two kinds, for people
      */
     record Counts(long current, long rewrapped, long left, long unreadable, List<String> examples) {
         /** The most {@link #examples}. */

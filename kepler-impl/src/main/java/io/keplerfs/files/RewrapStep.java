@@ -52,14 +52,12 @@ final class RewrapStep implements DataKeyWalk.Visitor {
                         : add(found, left(what + " has an old key")));
     }
 
-    /** Copies hold up no rotation. But this cluster can no longer read them without the old key, so the operator hears of them. */
+    /** This cluster can neither read nor promote such a copy without the old key, so that key must stay. */
     @Override
     public void passOver(WrappedKey wrapped, String bucket) {
         if (keys.find(wrapped).filter(found -> !keys.isFirst(found.wrapping())).isPresent()) {
-            String remark =
-                    "bucket " + bucket + " is the target of a mirror, and its copies keep the keys of their source."
-                            + " Some have an old key. Keep that key here if this cluster is to read them";
-            add(new Counts(0, 0, 0, 0, List.of(remark)));
+            addLeft("bucket " + bucket + " is the target of a mirror, and its copies keep the keys of their source."
+                    + " Some have an old key. Rotate at the source, and let the old versions here expire");
         }
     }
 

@@ -408,7 +408,9 @@ class CopyMacTest {
             keysOfTarget = List.of(key(6), key(oldKey));
             DataKeys.Report report = rewrap(target);
 
-            assertThat(report.oldKeysCanGo()).isTrue();
+            assertThat(report.oldKeysCanGo())
+                    .as("unless the copies have the old key too")
+                    .isEqualTo(oldKey != 1);
             assertThat(report.rewrapped())
                     .as("the plain file, which the target has encrypted")
                     .isOne();

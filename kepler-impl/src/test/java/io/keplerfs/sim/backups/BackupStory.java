@@ -463,7 +463,7 @@ final class BackupStory {
     private List<SecretKey> changeKeys(Optional<World> target, Optional<ManualMirror> mirror) throws IOException {
         List<SecretKey> keyFile = List.of(draw.keys() == Keys.LOST ? newKey : oldKey);
         if (draw.keys() == Keys.SOURCE_ROTATES || draw.keys() == Keys.BOTH_ROTATE) {
-            rotate(sourceNodes, oldKey, newKey);
+            rotate(sourceNodes, oldKey, newKey, /* sharesKeys= */ false);
             send(mirror);
             // The manual says to keep a key for as long as older versions at a target need it.
             keyFile = draw.isPast() && mirror.isPresent() ? List.of(newKey, oldKey) : List.of(newKey);
@@ -472,7 +472,7 @@ final class BackupStory {
             // A target that shares the key file of the source gets each new key too.
             boolean sharesKeys = draw.target() == TargetKind.KEPLER_WITH_THE_SAME_KEYS;
             SecretKey next = sharesKeys ? newKey : anyKey(random);
-            rotate(target.orElseThrow(), firstKeyOfTarget(), next);
+            rotate(target.orElseThrow(), firstKeyOfTarget(), next, sharesKeys);
             clusters.setKeys(target.orElseThrow(), List.of(next));
             keyFile = sharesKeys && !keyFile.contains(newKey) ? List.of(oldKey, newKey) : keyFile;
         }
@@ -480,10 +480,13 @@ final class BackupStory {
         return keyFile;
     }
 
-    private void rotate(World cluster, SecretKey from, SecretKey to) throws IOException {
+    private void rotate(World cluster, SecretKey from, SecretKey to, boolean sharesKeys) throws IOException {
         clusters.setKeys(cluster, List.of(to, from));
         var report = clusters.connect(cluster).admin().dataKeys().rewrap(progress -> {});
-        if (!report.oldKeysCanGo()) {
+        boolean waitsForCopies = sharesKeys
+                && report.last().left() > 0
+                && report.last().examples().stream().allMatch(reason -> reason.contains("is the target of a mirror"));
+        if (!report.oldKeysCanGo() && !waitsForCopies) {
             world.violation("a key rotation does not end: " + report);
         }
     }
