@@ -53,10 +53,8 @@ class KnownLimitationsTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"plans/Losses.java", "platform/Law.java", "pool/package-info.java"})
-    void theJudgesCiteLimitationsAndTheFaultModel(String judge) throws IOException {
-        assertThat(Files.readString(SIMULATION.resolve(judge)))
-                .containsPattern(CITED)
-                .contains("guarantees.md#");
+    void theJudgesCiteTheFaultModel(String judge) throws IOException {
+        assertThat(Files.readString(SIMULATION.resolve(judge))).contains("guarantees.md#");
     }
 
     private static List<Integer> numbers(Pattern pattern, String text) {

@@ -298,6 +298,7 @@ abstract class SeedTableSuite {
         assertThatThrownBy(a::seeds).hasMessageContainingAll("table kepler_seeds", "JdbcSeeds.createTable");
 
         pool.sql(Files.readString(Path.of("../docs/java/discovery.md"))
+                .split("## The table")[1]
                 .split("```sql")[1]
                 .split("```")[0]);
 

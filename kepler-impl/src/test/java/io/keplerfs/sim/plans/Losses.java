@@ -108,7 +108,7 @@ public final class Losses {
         return forgotten.contains(BucketRecord.BUCKETS + "/" + bucket);
     }
 
-    /** Whether the only good replica of a chunk may be on a node that is no member at present (L5, and a merge in docs/guarantees.md#suspending-events). */
+    /** Whether the only good replica of a chunk may be on a node that is no member at present (docs/operating/failures.md#missing-data, and a merge in docs/guarantees.md#suspending-events). */
     public boolean mayBeAway() {
         return run.invariants.hasEvicted() || hasLastReplicaOutside;
     }
@@ -159,7 +159,7 @@ public final class Losses {
 
     /**
      * Excuses the damaged rows whose good replicas will be set aside: on an evicted node, on a node that was put back, or on the
-     * draining members of a cluster that has ended (L5). Call it often.
+     * draining members of a cluster that has ended (docs/operating/failures.md#missing-data). Call it often.
      */
     void excuseDamageBeyondRepair() {
         observeDrains();
@@ -274,7 +274,7 @@ public final class Losses {
 
     /**
      * Call it before a drained node is wiped. A drain cannot know of a replica that is damaged after the drain has begun, or of an owner
-     * that loses its disk in that time and is still a member when the drain ends (L6).
+     * that loses its disk in that time and is still a member when the drain ends (docs/operating/operations.md#redundancy).
      */
     void believeDrain(WholeNode node, long orderedNanos) {
         observeDrains();
@@ -296,7 +296,7 @@ public final class Losses {
 
     /**
      * What a report of redundancy can know. It counts a damaged replica until a read or the scrub finds the damage. It does not cover a
-     * fast write, a fault or a change of members that comes after the question (L6).
+     * fast write, a fault or a change of members that comes after the question (docs/operating/operations.md#redundancy).
      */
     final class RedundancyReport {
         private final WholeNode reporter;
@@ -325,7 +325,7 @@ public final class Losses {
             return run.newestAround(reporter).map(Ownership::stage);
         }
 
-        /** Call it before this node is wiped. The cluster knows nothing of the writes that an evicted node has not delivered (L6). */
+        /** Call it before this node is wiped. The cluster knows nothing of the writes that an evicted node has not delivered (docs/operating/operations.md#redundancy). */
         void believe(WholeNode node, boolean isEvicted) {
             if (anyDiskLostSince(askedNanos) || !stage().equals(stageBefore)) {
                 boolean isCovered = !isEvicted && hasStayedMember(node);
@@ -372,7 +372,7 @@ public final class Losses {
                 .forEach(row -> excuse(forgotten, nameOf(row.key())));
     }
 
-    /** A fast write is on one disk: docs/guarantees.md#fast-writes. The other owners of a former cluster may have set their registers aside (L5). */
+    /** A fast write is on one disk: docs/guarantees.md#fast-writes. The other owners of a former cluster may have set their registers aside (docs/operating/failures.md#missing-data). */
     private void excuseUndelivered(WholeNode node) {
         undeliveredBy(node).forEach(key -> excuse(forgotten, nameOf(key)));
     }
@@ -406,7 +406,7 @@ public final class Losses {
         return rows.stream();
     }
 
-    /** A replica that no file references is garbage, which its node may collect. It does not save the files that still need the chunk (L5). */
+    /** A replica that no file references is garbage, which its node may collect. It does not save the files that still need the chunk (docs/operating/failures.md#missing-data). */
     private void excuseChunk(List<WholeNode> lost, ChunkId chunk) {
         List<WholeNode> holders = run.owners().stream()
                 .filter(other -> !lost.contains(other)
