@@ -37,7 +37,7 @@ import java.util.function.Predicate;
  *
  * <p>Then it deletes the {@link Variants} there whose originals are no longer in the bucket.
  *
- * <p>Only a <i>confirmed</i> order acts: it is committed, of the query of this sweep, and its files were not restored by hand. Others are reported.
+ * <p>Only a <i>confirmed</i> order acts: it is committed, of the query of this sweep or a narrower one, and its files were not restored by hand. Others are reported.
  *
  * <p>A copy in the trash has the time of its move, which does not tell when its file was written. So no sweep moves a file that a committed
  * order {@linkplain #awaits awaits}, and a later upload cannot get into the trash while the order would take it from there.

@@ -19,7 +19,8 @@ import java.util.function.Predicate;
 
 /**
  * An order to erase a key or a folder. It is a file below {@code STATE_KEY/erase/} in the trash, with the note {@code target}. The note
- * {@code query} names the query that may carry it out, and {@code bucket} has the time at which the bucket of the files was created.
+ * {@code query} and the {@link KeySources} say which queries may carry it out, and {@code bucket} has the time at which the bucket of the
+ * files was created.
  *
  * <pre>
  * unconfirmed  stored before the transaction ends. It erases nothing, and a rollback deletes it
@@ -47,15 +48,16 @@ record ErasureOrder(FileInfo file) {
 
     /** @throws IllegalArgumentException if the target is not below the path */
     static ErasureOrder store(SweepSettings settings, String target, Instant now) throws KeplerException {
-        return store(settings, target, settings.queryHash(), now);
+        return store(settings, target, settings.queryHash(), settings.sources(), now);
     }
 
     /** Orders the erasure of one of its keys anew, for the same query. */
     void repeatFor(SweepSettings settings, String key, Instant now) throws KeplerException {
-        store(settings, key, note(QUERY), now).commit(settings, Duration.ZERO);
+        store(settings, key, note(QUERY), KeySources.in(file.notes()), now).commit(settings, Duration.ZERO);
     }
 
-    private static ErasureOrder store(SweepSettings settings, String target, String query, Instant now)
+    private static ErasureOrder store(
+            SweepSettings settings, String target, String query, KeySources sources, Instant now)
             throws KeplerException {
         UploadPath path = settings.path();
         if (!UploadPath.isPossibleKey(target) || !path.covers(target) || target.equals(path.prefix())) {
@@ -65,7 +67,7 @@ record ErasureOrder(FileInfo file) {
         }
         TrashBucket.prepare(settings.cluster(), path);
         PutOptions options = PutOptions.ifAbsent()
-                .withNotes(Notes.NONE
+                .withNotes(sources.addTo(Notes.NONE)
                         .with("prefix", path.prefix())
                         .with(TARGET, target)
                         .with(QUERY, query)
@@ -104,9 +106,9 @@ record ErasureOrder(FileInfo file) {
         return !note(BUCKET).equals(now.ofBucket) && !file.modifiedAt().isBefore(now.ofTrash);
     }
 
-    /** Another query may lack a table whose rows the application has kept. */
+    /** Another query may lack a table whose rows the application has kept, unless it reads all that the query of the order did. */
     boolean isOfQuery(SweepSettings settings) {
-        return note(QUERY).equals(settings.queryHash());
+        return note(QUERY).equals(settings.queryHash()) || settings.sources().includes(KeySources.in(file.notes()));
     }
 
     private String note(String name) {

@@ -33,6 +33,8 @@ import java.util.function.Predicate;
  * <p>The set is the union of its <i>pieces</i>, which are files that never change. So any instance adds keys with one small put. Whoever
  * merges pieces writes the new ones first, and deletes only those that it has read. A piece that is lost only makes a sweep keep files.
  *
+ * <p>A piece of a ledger has the {@link KeySources} of its query as a note, so that a query which includes those can take it over.
+ *
  * <pre>
  * STATE_KEY/ledger/HASH_OF_THE_QUERY/HASH_OF_THE_PIECE
  * STATE_KEY/asked/HASH_OF_THE_PIECE
@@ -57,6 +59,7 @@ final class StoredKeys {
     private final String folder;
 
     private final String own;
+    private final KeySources sources;
 
     /** The pieces that this object has read or written, by key. */
     private final Map<String, FileInfo> pieces = new TreeMap<>();
@@ -65,6 +68,7 @@ final class StoredKeys {
     private final Set<String> unread = new HashSet<>();
 
     private final List<KeysInUse> keysOfSmallPieces = new ArrayList<>();
+    private final List<KeysInUse> inherited = new ArrayList<>();
     private KeysInUse loaded = KeysInUse.of(List.of());
 
     private StoredKeys(SweepSettings settings, String name, String subfolder) {
@@ -72,6 +76,7 @@ final class StoredKeys {
         this.trash = settings.cluster().bucket(path.trash());
         this.folder = path.stateKey() + "/" + name + "/";
         this.own = folder + subfolder;
+        this.sources = subfolder.isEmpty() ? new KeySources(Set.of()) : settings.sources();
     }
 
     /** The keys that the present query has returned, and those that a rollback or {@code deleteAfterCommit} has given up. */
@@ -107,17 +112,26 @@ final class StoredKeys {
         List<KeysInUse> all = new ArrayList<>();
         for (FileInfo piece : list(trash, folder)) {
             pieces.put(piece.key(), piece);
-            if (piece.key().startsWith(own)) {
+            if (isOwn(piece)) {
                 KeysInUse keys = read(piece);
                 all.add(keys);
                 if (isSmall(piece)) {
                     keysOfSmallPieces.add(keys);
                 }
                 claim.keep(false);
+            } else if (sources.includes(KeySources.in(piece.notes()))) {
+                inherited.add(read(piece));
+                claim.keep(false);
             }
         }
         loaded = KeysInUse.union(all);
-        return loaded;
+        return inherited.isEmpty() ? loaded : withInherited(loaded);
+    }
+
+    private KeysInUse withInherited(KeysInUse keys) {
+        List<KeysInUse> all = new ArrayList<>(inherited);
+        all.add(keys);
+        return KeysInUse.union(all);
     }
 
     /** Whether there is any piece, also of another query. */
@@ -150,16 +164,26 @@ final class StoredKeys {
         }
     }
 
+    private boolean isOwn(FileInfo piece) {
+        return piece.key().startsWith(own);
+    }
+
+    /** During a rolling update, a reading of the former release must leave what the next one has taken over. */
+    private boolean isOfWiderQuery(FileInfo piece) {
+        KeySources other = KeySources.in(piece.notes());
+        return other.includes(sources) && !sources.includes(other);
+    }
+
     private static boolean isSmall(FileInfo piece) {
         return piece.sizeBytes() < SMALL_PIECE_BYTES;
     }
 
-    /** Adds keys. Without a {@link #load} before, that is only a put. It deletes the loaded pieces of other queries. */
+    /** Adds keys. Without a {@link #load} before, that is only a put. It deletes the loaded pieces of other queries, except wider ones. */
     void add(KeysInUse keys) throws KeplerException {
         boolean merges = keysOfSmallPieces.size() > MOST_SMALL_PIECES;
         List<KeysInUse> written = new ArrayList<>(merges ? keysOfSmallPieces : List.of());
-        written.add(keys.without(loaded));
-        replace(piece -> !piece.key().startsWith(own) || (merges && isSmall(piece)), KeysInUse.union(written));
+        written.add((inherited.isEmpty() ? keys : withInherited(keys)).without(loaded));
+        replace(piece -> isOwn(piece) ? merges && isSmall(piece) : !isOfWiderQuery(piece), KeysInUse.union(written));
     }
 
     /** Forgets all other keys that this object has loaded or added. */
@@ -172,7 +196,8 @@ final class StoredKeys {
         old.values().removeIf(isReplaced.negate());
         // A sweep looks for overlapping paths in this folder, and takes a file without the note for one of the whole
         // bucket.
-        PutOptions options = PutOptions.defaults().withNotes(Notes.NONE.with("prefix", path.prefix()));
+        PutOptions options =
+                PutOptions.defaults().withNotes(sources.addTo(Notes.NONE).with("prefix", path.prefix()));
         for (byte[] content : keys.toPieces(KEYS_PER_PIECE)) {
             String key = own + hash(content);
             old.remove(key);

@@ -3,6 +3,7 @@ package io.keplerfs.jdbc;
 import io.keplerfs.KeplerCluster;
 import io.keplerfs.inner.UploadPath;
 import java.time.Duration;
+import java.util.List;
 import java.util.Objects;
 
 /**
@@ -23,6 +24,7 @@ record SweepSettings(
         Duration after,
         Duration keep,
         boolean trustsKeys) {
+    private static final String BETWEEN_QUERIES = "\n;";
     private static final Duration SHORTEST = Duration.ofSeconds(1);
     private static final Duration LONGEST = Duration.ofDays(36_500);
 
@@ -38,7 +40,14 @@ record SweepSettings(
 
     SweepSettings withFurtherQuery(KeyQuery more, String text) {
         return new SweepSettings(
-                cluster, path, new JoinedKeys(keys, more), query + "\n;" + text, revision, after, keep, trustsKeys);
+                cluster,
+                path,
+                new JoinedKeys(keys, more),
+                query + BETWEEN_QUERIES + text,
+                revision,
+                after,
+                keep,
+                trustsKeys);
     }
 
     SweepSettings withRevision(String value) {
@@ -60,6 +69,10 @@ record SweepSettings(
     /** Names the text of the query and its revision. */
     String queryHash() {
         return StoredKeys.hash(revision + "\0" + query);
+    }
+
+    KeySources sources() {
+        return KeySources.of(List.of(query.split(BETWEEN_QUERIES, -1)), revision);
     }
 
     private static void requireInRange(String name, Duration time, String purpose) {

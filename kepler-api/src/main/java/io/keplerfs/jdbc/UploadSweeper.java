@@ -42,7 +42,8 @@ import org.jspecify.annotations.Nullable;
  *   <li>A key whose file is nowhere is {@linkplain SweepReport#missing() reported}.
  * </ul>
  *
- * <p>The cluster keeps a <i>ledger</i> of the keys that the query has returned, and another text of the query begins an empty one. A sweep
+ * <p>The cluster keeps a <i>ledger</i> of the keys that the query has returned, and another text of the query begins an empty one, unless
+ * it only adds columns, tables or further queries. A sweep
  * removes nothing if the keys cannot be read, if none is below the path, or if they leave more than half of at least 20 files without a row.
  *
  * <p>The trash of the bucket {@code files} is the bucket {@code kepler-trash.files}, which the first sweep creates. The access key of a
@@ -107,7 +108,7 @@ public final class UploadSweeper implements AutoCloseable {
     }
 
     /**
-     * Returns a new sweeper that also takes keys from this query, which may go to another database. That begins an empty ledger. The queries
+     * Returns a new sweeper that also takes keys from this query, which may go to another database. The queries
      * run one after the other, so prefer one with {@code UNION ALL} if keys move between their tables.
      *
      * @throws IllegalArgumentException if the query is malformed

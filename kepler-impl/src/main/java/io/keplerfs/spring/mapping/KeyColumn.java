@@ -17,8 +17,8 @@ import java.util.TreeSet;
 /** A column with keys of files. Its names are qualified and quoted as Hibernate writes them. */
 public record KeyColumn(Mark mark, String table, String column) {
     /**
-     * Returns one statement that reads each table once. The same columns always give the same text, because another text would begin an
-     * empty ledger. Each column has its own place in the result, because MariaDB and MySQL refuse a union of different collations.
+     * Returns one statement that reads each table once. It keeps to the form in which a sweep recognizes columns, so that a further
+     * attachment keeps the ledger and the open erasures. Each column has its own place in the result, because MariaDB and MySQL refuse a union of different collations.
      */
     public static String query(Collection<KeyColumn> columns) {
         Map<String, Set<String>> tables = columns.stream()

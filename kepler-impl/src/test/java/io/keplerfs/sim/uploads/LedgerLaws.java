@@ -9,7 +9,7 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 
 /**
- * Knows which keys a ledger may have, and which it must have. It may have those that its query has returned, and those of rollbacks and
+ * Knows which keys a ledger may have, and which it must have. It may have those that its query or a narrower one has returned, and those of rollbacks and
  * {@code deleteAfterCommit}. It must have them if no fault has met that call, and no other release has been at work since.
  */
 final class LedgerLaws {
@@ -26,6 +26,9 @@ final class LedgerLaws {
 
     void mayLearn(Release release, String key) {
         possible.get(release).add(key);
+        if (release == Release.FIRST) {
+            possible.get(Release.COMPLETE).add(key);
+        }
     }
 
     boolean mayHave(Release release, String key) {

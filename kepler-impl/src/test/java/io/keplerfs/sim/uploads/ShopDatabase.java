@@ -27,10 +27,17 @@ final class ShopDatabase {
     /** Each release of the application has its own text of the query. */
     enum Release {
         /** It lacks the table of invoices. */
-        FIRST,
-        COMPLETE,
+        FIRST("SELECT k FROM document"),
+        /** It only adds a table to the first, so it goes on with that ledger and those erasures. */
+        COMPLETE("SELECT k FROM document UNION ALL SELECT k FROM invoice"),
         /** A comment swallows the end of its query, which has the invoices and a small part of the archive. */
-        FOLDED
+        FOLDED("SELECT k FROM document -- UNION ALL SELECT k FROM invoice");
+
+        final String sql;
+
+        Release(String sql) {
+            this.sql = sql;
+        }
     }
 
     private static final int FOLDED_AWAY = 3;

@@ -24,6 +24,7 @@ import io.keplerfs.UnavailableException;
 import io.keplerfs.inner.SweptPath;
 import io.keplerfs.inner.UploadPath;
 import io.keplerfs.jdbc.SweepReport;
+import io.keplerfs.jdbc.UploadSweeper;
 import io.keplerfs.jdbc.VirtualSweeper;
 import io.keplerfs.restore.StateDate;
 import io.keplerfs.sim.whole.SimThreads;
@@ -40,6 +41,9 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.logging.Level;
+import java.util.logging.LogRecord;
+import java.util.logging.Logger;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
@@ -570,6 +574,54 @@ class SweepStoriesTest {
                 .containsExactly(false, true);
         assertThat(in(files)).containsExactly("4/avatar", "other");
         assertThat(in(trash)).isEmpty();
+    }
+
+    @Test
+    void aSweeperWaitsForALongRestoreWithoutAWarning() {
+        oneFileLosesItsRow();
+        List<LogRecord> lines = new ArrayList<>();
+        Logger log = Logger.getLogger(UploadSweeper.class.getName());
+        Level level = log.getLevel();
+        Thread[] own = new Thread[1];
+        log.setLevel(Level.INFO);
+        log.setFilter(line -> Thread.currentThread().equals(own[0]) && lines.add(line));
+        try {
+            call(() -> {
+                own[0] = Thread.currentThread();
+                for (int step = 0; step < 90; step++) {
+                    before.put("findAsync", () -> {
+                        throw new UnavailableException("this node serves no files until the restore has ended");
+                    });
+                    world.threads.sleep(sweeper.step().dividedBy(2));
+                }
+                return true;
+            });
+        } finally {
+            log.setFilter(null);
+            log.setLevel(level);
+        }
+
+        assertThat(lines).extracting(LogRecord::getLevel).containsExactly(Level.INFO);
+        call(sweeper::step);
+        assertThat(in(trash)).containsExactly("unused");
+    }
+
+    @Test
+    void aQueryThatOnlyAddsATableGoesOnWithTheErasuresAndTheLedger() {
+        oldRows("4/photo", "gone");
+        name("other");
+        end(call(() -> sweeper.orderErasure("documents/4/")), /* isCommit= */ true);
+        VirtualSweeper former = sweeper;
+        query += " UNION ALL SELECT file_key FROM invoice";
+        sweeper = newSweeper(PATH);
+
+        call(sweeper::carryOutErasures);
+        call(former::carryOutErasures);
+        assertThat(call(sweeper::sweep).unclaimedKeys()).isEmpty();
+
+        assertThat(secondPass().openErasures()).isZero();
+        assertThat(in(files)).containsExactly("other");
+        assertThat(in(trash)).containsExactly("gone");
     }
 
     @Test

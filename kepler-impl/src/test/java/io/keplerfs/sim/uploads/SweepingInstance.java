@@ -153,7 +153,7 @@ final class SweepingInstance {
         return new VirtualSweeper(
                 cluster,
                 UploadsWorkload.PATH,
-                of.name(),
+                of.sql,
                 keys,
                 workload.after,
                 workload.keep,

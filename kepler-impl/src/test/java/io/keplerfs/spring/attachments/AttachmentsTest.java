@@ -6,20 +6,26 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import io.keplerfs.Bucket;
 import io.keplerfs.jdbc.UploadSweeper;
 import io.keplerfs.spring.Attachment;
+import io.keplerfs.spring.KeplerAutoConfiguration;
 import io.keplerfs.spring.KeplerTemplate;
 import jakarta.persistence.Entity;
 import jakarta.persistence.EntityManagerFactory;
 import jakarta.persistence.Id;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
+import java.nio.file.Path;
+import java.util.List;
 import java.util.Map;
 import javax.sql.DataSource;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.springframework.boot.autoconfigure.AutoConfigurations;
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
 import org.springframework.context.ApplicationContext;
 import org.springframework.jdbc.core.JdbcTemplate;
@@ -111,6 +117,45 @@ class AttachmentsTest {
                     sql.execute("DROP TABLE Post");
                     assertThat(sweeper.dryRun().problem()).isPresent();
                 });
+    }
+
+    @Test
+    void aFurtherAttachmentCompletesTheErasuresOfTheFormerRelease(@TempDir Path directory) {
+        for (List<Class<?>> entities :
+                List.<List<Class<?>>>of(List.of(Post.class), List.of(Post.class, Comment.class))) {
+            boolean isFormer = entities.size() == 1;
+            new ApplicationContextRunner()
+                    .withConfiguration(AutoConfigurations.of(KeplerAutoConfiguration.class))
+                    .withBean(
+                            "unit",
+                            LocalContainerEntityManagerFactoryBean.class,
+                            () -> JpaApplications.unit(
+                                    database,
+                                    Map.of("hibernate.hbm2ddl.auto", "update"),
+                                    entities.toArray(Class<?>[]::new)))
+                    .withPropertyValues(
+                            "kepler.data-directory=" + directory,
+                            "kepler.uploads.posts.path=files/posts/",
+                            "kepler.uploads.posts.after=" + (isFormer ? "1d" : "1s"))
+                    .run(context -> {
+                        Bucket files = context.getBean(KeplerTemplate.class).bucket("files");
+                        UploadSweeper sweeper = context.getBean("postsUploadSweeper", UploadSweeper.class);
+                        if (isFormer) {
+                            await().ignoreExceptions().until(() -> files.put("posts/a", new byte[1]) != null);
+                            files.put("posts/42/photo", new byte[1]);
+                            sql.update("INSERT INTO Post (id, picture) VALUES (1, 'posts/a')");
+                            assertThat(sweeper.erase("posts/42/").openErasures())
+                                    .isOne();
+                        } else {
+                            await().ignoreExceptions()
+                                    .until(() -> sweeper.sweep().openErasures() == 0);
+                            assertThat(context.getBean(KeplerTemplate.class)
+                                            .bucket("kepler-trash.files")
+                                            .list("posts/"))
+                                    .isEmpty();
+                        }
+                    });
+        }
     }
 
     @Test
