@@ -11,9 +11,12 @@ import io.keplerfs.GetOptions;
 import io.keplerfs.KeplerCluster;
 import io.keplerfs.KeplerNode;
 import io.keplerfs.KeplerOptions;
+import io.keplerfs.NotFoundException;
 import io.keplerfs.UnavailableException;
 import io.keplerfs.admin.FollowerStatus;
 import io.keplerfs.admin.MirrorOptions;
+import io.keplerfs.inner.Variants;
+import io.keplerfs.jdbc.UploadSweeper;
 import io.keplerfs.junit.KeplerTestCluster;
 import io.keplerfs.node.Provisioning;
 import io.keplerfs.values.Target;
@@ -26,6 +29,8 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.Stream;
 import javax.sql.DataSource;
 import org.h2.jdbcx.JdbcDataSource;
 import org.junit.jupiter.api.Tag;
@@ -188,6 +193,57 @@ class BackupPropertyTest {
                                             .settings()
                                             .notes())
                                     .containsEntry("kepler.trash", "files");
+                        });
+            }
+        }
+    }
+
+    @Test
+    @Tag("long")
+    void aRestoreBringsBackOnlyTheVariantsOfPresentVersions() throws Exception {
+        AtomicInteger makings = new AtomicInteger();
+        KeplerTemplate.VariantWriter copy = (in, out) -> {
+            makings.incrementAndGet();
+            in.transferTo(out);
+        };
+        try (KeplerTestCluster offsite = offsite("files", "kepler-trash.files")) {
+            for (boolean isFirst : List.of(true, false)) {
+                application(
+                                offsite.s3().endpoint().toString(),
+                                offsite.s3().keyId(),
+                                offsite.s3().secret())
+                        .run(context -> {
+                            KeplerNode node = context.getBean(KeplerNode.class);
+                            assertThat(node.awaitReady(PATIENCE)).isTrue();
+                            KeplerTemplate kepler = new KeplerTemplate(node.cluster());
+                            Bucket files = kepler.bucket("files");
+                            if (isFirst) {
+                                for (String key : List.of("kept", "replaced", "deleted")) {
+                                    files.put(key, new byte[] {1});
+                                    kepler.variant(files, key, "copy", copy);
+                                }
+                                files.put("replaced", new byte[] {2});
+                                files.delete("deleted");
+                                return;
+                            }
+                            Bucket trash = kepler.bucket("kepler-trash.files");
+                            assertThat(trash.list(Variants.FOLDER)).hasSize(3);
+                            assertThat(kepler.variant(files, "kept", "copy", copy).stream())
+                                    .hasBinaryContent(new byte[] {1});
+                            assertThat(makings).hasValue(3);
+                            assertThat(kepler.variant(files, "replaced", "copy", copy).stream())
+                                    .hasBinaryContent(new byte[] {2});
+                            assertThatThrownBy(() -> kepler.variant(files, "deleted", "copy", copy))
+                                    .isInstanceOf(NotFoundException.class);
+
+                            assertThat(UploadSweeper.of(node.cluster(), "files", () -> Stream.of("kept", "replaced"))
+                                            .sweep()
+                                            .problem())
+                                    .isEmpty();
+                            assertThat(trash.list(Variants.FOLDER))
+                                    .extracting(
+                                            variant -> variant.notes().pairs().get("original"))
+                                    .containsExactly("kept", "replaced");
                         });
             }
         }
