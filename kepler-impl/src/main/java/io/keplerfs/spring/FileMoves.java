@@ -1,5 +1,6 @@
 package io.keplerfs.spring;
 
+import io.keplerfs.FileInfo;
 import io.keplerfs.KeplerCluster;
 import io.keplerfs.KeplerNode;
 import io.keplerfs.KeplerOptions;
@@ -7,10 +8,12 @@ import io.keplerfs.inner.UploadPath;
 import io.keplerfs.spring.moves.MovePlan;
 import io.keplerfs.spring.moves.MoveRunner;
 import io.keplerfs.spring.moves.Rollout;
+import java.io.InputStream;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
+import org.jspecify.annotations.Nullable;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.context.SmartLifecycle;
 
@@ -69,13 +72,21 @@ final class FileMoves implements SmartLifecycle, AutoCloseable {
         Rollout rollout = new Rollout(
                 Optional.ofNullable(beans.getBeanProvider(KeplerNode.class).getIfUnique()),
                 isAlone ? 1 : move.instances());
-        return new MoveRunner(
-                name,
-                plan,
-                cluster,
-                rollout,
-                (fileName, type, content) -> template.storeStream(
-                        cluster.bucket(plan.folder().bucket()), plan.folder().prefix(), fileName, type, content));
+        return new MoveRunner(name, plan, cluster, rollout, new TemplateStorage(template, plan.folder()));
+    }
+
+    private record TemplateStorage(KeplerTemplate template, UploadPath folder) implements MoveRunner.Storage {
+        @Override
+        public FileInfo store(String prefix, @Nullable String name, @Nullable String type, InputStream content) {
+            return template.storeStream(template.bucket(folder.bucket()), prefix, name, type, content);
+        }
+
+        @Override
+        public void giveUp(String key) {
+            if (folder.covers(key)) {
+                template.deleteAfterCommit(template.bucket(folder.bucket()), key);
+            }
+        }
     }
 
     @Override

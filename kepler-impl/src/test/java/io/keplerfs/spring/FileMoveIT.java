@@ -72,7 +72,7 @@ class FileMoveIT {
                 "kepler.uploads.pets.path=files/pets/",
                 "kepler.uploads.pets.keys=SELECT photo FROM pet");
         process.redirectErrorStream(true)
-                .redirectOutput(Path.of("target", "file-move-" + label + "-" + count("opened") + ".log")
+                .redirectOutput(Path.of("target", "file-move-" + label + "-" + count("copies") + ".log")
                         .toFile());
         instances.put(label, process.start());
     }
@@ -92,7 +92,7 @@ class FileMoveIT {
     void everyRowEndsWithItsBytesAndHardlyAFileIsStoredTwice() throws Exception {
         server = DatabaseServer.postgres();
         sql = new JdbcTemplate(new SingleConnectionDataSource(server.url(), /* suppressClose= */ true));
-        sql.execute("CREATE UNLOGGED TABLE opened (number SERIAL, instance TEXT)");
+        sql.execute("CREATE UNLOGGED TABLE copies (number SERIAL, instance TEXT)");
         sql.execute("CREATE TABLE pet (id INT PRIMARY KEY, content BYTEA, photo TEXT)");
         // Each hundredth file is too large for its manifest.
         sql.execute(
@@ -103,13 +103,13 @@ class FileMoveIT {
         }
 
         awaitMoved(FILES / 3);
-        String mover = sql.queryForObject("SELECT instance FROM opened ORDER BY number DESC LIMIT 1", String.class);
+        String mover = sql.queryForObject("SELECT instance FROM copies ORDER BY number DESC LIMIT 1", String.class);
         Objects.requireNonNull(instances.get(mover)).destroyForcibly().waitFor();
         assertThat(count("pet WHERE photo IS NULL")).isPositive();
         start(Objects.requireNonNull(mover));
         awaitMoved(FILES);
 
-        assertThat(count("opened")).isBetween(FILES, FILES + 5);
+        assertThat(count("copies")).isBetween(FILES, FILES + 5);
         assertThat(count("(SELECT DISTINCT photo FROM pet) keys")).isEqualTo(FILES);
         try (KeplerNode reader = KeplerNode.start(KeplerOptions.local("reader", home.resolve("reader"))
                 .network(Network.LAN)

@@ -14,8 +14,12 @@ import io.keplerfs.KeplerNode;
 import io.keplerfs.KeplerOptions;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.Set;
 import java.util.UUID;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicInteger;
 import javax.sql.DataSource;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -40,8 +44,6 @@ import org.springframework.test.context.TestContextManager;
 /** Moves the files of three rows into a node in memory. {@link FileMoveIT} has several processes. */
 @Tag("long")
 class FileMoveTest {
-    private static final String ROWS = "SELECT id, name AS file_name, size AS file_size FROM pet WHERE photo IS NULL";
-    private static final String UPDATE = "UPDATE pet SET photo = :key WHERE id = :id AND photo IS NULL";
     private static final FileMove.Source FOUR_BYTES = row -> new ByteArrayResource(new byte[4]);
 
     private final DataSource database =
@@ -53,6 +55,11 @@ class FileMoveTest {
     void fill() {
         sql.execute("CREATE TABLE pet (id INT PRIMARY KEY, name VARCHAR, size INT, photo VARCHAR)");
         sql.execute("INSERT INTO pet (id, name, size) VALUES (1, 'a.png', 4), (2, 'b.txt', 4), (3, 'c.pdf', 4)");
+    }
+
+    private static FileMove move(DataSource database, FileMove.Source content) {
+        return FileMove.of(database, "files/pets/", "pet.photo", content)
+                .withColumns("name AS file_name", "size AS file_size");
     }
 
     private ApplicationContextRunner application(FileMove move) {
@@ -92,20 +99,19 @@ class FileMoveTest {
         Files.writeString(old.resolve("c.pdf"), "cccc");
         FileMove.Source inDirectory = row -> new FileSystemResource(old.resolve("" + row.get("file_name")));
 
-        application(FileMove.of(database, "files/pets/", ROWS, inDirectory, UPDATE))
-                .run(context -> {
-                    awaitHealth(context, "photos=", "remaining=2, moved=1, failed=2", "IOException");
-                    Files.writeString(old.resolve("a.png"), "aaaa");
-                    Files.writeString(old.resolve("b.txt"), "bbbb");
-                    awaitHealth(context, "{state=done, remaining=0, moved=3, failed=0}");
+        application(move(database, inDirectory)).run(context -> {
+            awaitHealth(context, "photos=", "remaining=2, moved=1, failed=2", "IOException");
+            Files.writeString(old.resolve("a.png"), "aaaa");
+            Files.writeString(old.resolve("b.txt"), "bbbb");
+            awaitHealth(context, "{state=done, remaining=0, moved=3, failed=0, conflicts=0");
 
-                    assertThat(storedKeys(context)).containsExactlyInAnyOrderElementsOf(keysOfRows());
-                    String key = keysOfRows().get(1);
-                    assertThat(files(context).get(key)).asString(UTF_8).isEqualTo("bbbb");
-                    FileInfo file = files(context).find(key).orElseThrow();
-                    assertThat(file.contentType()).isEqualTo("text/plain");
-                    assertThat(file.metadata()).containsValue("b.txt");
-                });
+            assertThat(storedKeys(context)).containsExactlyInAnyOrderElementsOf(keysOfRows());
+            String key = keysOfRows().get(1);
+            assertThat(files(context).get(key)).asString(UTF_8).isEqualTo("bbbb");
+            FileInfo file = files(context).find(key).orElseThrow();
+            assertThat(file.contentType()).isEqualTo("text/plain");
+            assertThat(file.metadata()).containsValue("b.txt");
+        });
     }
 
     @Configuration
@@ -118,7 +124,7 @@ class FileMoveTest {
 
         @Bean
         FileMove photos(DataSource database) {
-            return FileMove.of(database, "files/pets/", ROWS, FOUR_BYTES, UPDATE);
+            return move(database, FOUR_BYTES);
         }
     }
 
@@ -148,10 +154,10 @@ class FileMoveTest {
     void anUploadDuringTheMoveWins() {
         FileMove.Source racing = row -> {
             sql.update("UPDATE pet SET photo = 'elsewhere' WHERE id = 2 AND id = ?", row.get("id"));
-            return FOUR_BYTES.open(row);
+            return row.get("photo") instanceof String key && key.equals("elsewhere") ? null : FOUR_BYTES.open(row);
         };
 
-        application(FileMove.of(database, "files/pets/", ROWS, racing, UPDATE)).run(context -> {
+        application(move(database, racing)).run(context -> {
             awaitHealth(context, "state=done", "moved=2");
 
             assertThat(keysOfRows().get(1)).isEqualTo("elsewhere");
@@ -159,17 +165,67 @@ class FileMoveTest {
         });
     }
 
+    @Test
+    void whatAnOldInstanceWritesDuringAndAfterTheMoveReachesItsRow() {
+        sql.execute("ALTER TABLE pet ADD COLUMN old VARCHAR DEFAULT 'aaaa'");
+        AtomicInteger reads = new AtomicInteger();
+        FileMove.Source racing = row -> {
+            String old = sql.queryForObject("SELECT old FROM pet WHERE id = ?", String.class, row.get("id"));
+            if (reads.incrementAndGet() == 2) {
+                sql.update("UPDATE pet SET old = 'bbbb' WHERE id = 1");
+                sql.update("UPDATE pet SET name = 'c.txt' WHERE id = 3");
+            }
+            return old == null ? null : new ByteArrayResource(old.getBytes(UTF_8));
+        };
+
+        application(move(database, racing)).run(context -> {
+            awaitHealth(context, "state=done", "checkedAt=");
+            assertThat(contents(context)).containsExactly("bbbb", "aaaa", "aaaa");
+            assertThat(keysOfRows().get(2)).endsWith(".txt");
+
+            sql.update("UPDATE pet SET old = 'cccc' WHERE id = 2");
+            awaitHealth(context, "state=done", "moved=6");
+            assertThat(contents(context)).containsExactly("bbbb", "cccc", "aaaa");
+        });
+    }
+
+    private List<String> contents(ApplicationContext context) throws Exception {
+        List<String> contents = new ArrayList<>();
+        for (String key : keysOfRows()) {
+            contents.add(new String(files(context).get(key), UTF_8));
+        }
+        return contents;
+    }
+
+    @Test
+    void anIdOfTwoColumnsLeadsThroughAllPortionsAndAFileGoesToTheFolderOfItsOwner() {
+        sql.execute("CREATE TABLE page AS SELECT X / 7 AS book, MOD(X, 7) AS number, CAST(NULL AS VARCHAR) AS scan"
+                + " FROM SYSTEM_RANGE(0, 2100)");
+        Set<Object> seen = ConcurrentHashMap.newKeySet();
+        FileMove.Source onlyOne = row -> {
+            seen.add(List.of(row.get("book"), row.get("number")));
+            return row.get("book").equals(300L) ? FOUR_BYTES.open(row) : null;
+        };
+
+        application(FileMove.of(database, "files/pets/", "public.page.scan", onlyOne)
+                        .withId("book", "number")
+                        .withColumns("book AS file_folder"))
+                .run(context -> {
+                    awaitHealth(context, "state=done", "moved=1");
+
+                    assertThat(seen).hasSize(2101);
+                    assertThat(storedKeys(context)).singleElement().asString().startsWith("pets/300/");
+                });
+    }
+
     @ParameterizedTest
-    @CsvSource(
-            delimiter = '|',
-            value = {
-                "UPDATE pet SET photo = :key WHERE id = :id|also changes a row that has a key",
-                "UPDATE pet SET photo = :key WHERE photo IS NULL|changes 3 rows at once",
-                "UPDATE pet SET foto = :key WHERE id = :id|BadSqlGrammarException",
-                "UPDATE pet SET photo = :key WHERE id = :id AND photo = ''|still returns a row"
-            })
-    void aWrongUpdateChangesNoRow(String update, String problem) {
-        application(FileMove.of(database, "files/pets/", ROWS, FOUR_BYTES, update))
+    @CsvSource({
+        "pet.photo, size, do not identify each row",
+        "pet.photo, photo, do not identify each row",
+        "pet.foto, id, BadSqlGrammarException"
+    })
+    void aWrongColumnChangesNoRow(String column, String id, String problem) {
+        application(FileMove.of(database, "files/pets/", column, FOUR_BYTES).withId(id))
                 .run(context -> {
                     awaitHealth(context, "state=failed", problem);
 
@@ -180,14 +236,13 @@ class FileMoveTest {
 
     @Test
     void aMoveWaitsForTheOtherInstances() {
-        application(FileMove.of(database, "files/pets/", ROWS, FOUR_BYTES, UPDATE)
-                        .withInstances(2))
+        application(move(database, FOUR_BYTES).withInstances(2))
                 .withBean(
                         "seeds",
                         KeplerOptionsCustomizer.class,
                         () -> node -> node.seeds(List.of("b:4000")).label("a").expectedNodes(1))
                 .run(context -> {
-                    awaitHealth(context, "only 1 of 2 instances", "remaining=3");
+                    awaitHealth(context, "only 1 of 2 instances", "moved=0");
                     assertThat(keysOfRows()).isEmpty();
 
                     try (KeplerNode second = KeplerNode.start(
@@ -201,9 +256,9 @@ class FileMoveTest {
     @Test
     void aWrongDescriptionEndsTheStart() {
         assertThatIllegalArgumentException()
-                .isThrownBy(() -> FileMove.of(database, "files/pets/", ROWS, FOUR_BYTES, "UPDATE pet SET photo = ?"))
-                .withMessageContaining(":key");
-        application(FileMove.of(database, "files/cats/", ROWS, FOUR_BYTES, UPDATE))
+                .isThrownBy(() -> FileMove.of(database, "files/pets/", "photo", FOUR_BYTES))
+                .withMessageContaining("pet.photo");
+        application(FileMove.of(database, "files/cats/", "pet.photo", FOUR_BYTES))
                 .run(context -> assertThat(Applications.analysis(context.getStartupFailure()))
                         .contains("files/cats/, which nothing sweeps"));
     }

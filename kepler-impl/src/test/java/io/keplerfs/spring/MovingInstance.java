@@ -10,7 +10,7 @@ import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.jdbc.datasource.DriverManagerDataSource;
 import org.springframework.jdbc.datasource.SingleConnectionDataSource;
 
-/** A process of {@link FileMoveIT}. It moves the column {@code content}, notes each read in the table {@code opened}, and ends with its input. */
+/** A process of {@link FileMoveIT}. It moves the column {@code content}, notes each file that it stores in the table {@code copies}, and ends with its input. */
 final class MovingInstance {
     private MovingInstance() {}
 
@@ -19,11 +19,11 @@ final class MovingInstance {
         String url = arguments[0];
         String label = arguments[1];
         FileMove move = FileMove.of(
-                new SingleConnectionDataSource(url, /* suppressClose= */ true),
-                "files/pets/",
-                "SELECT id, LENGTH(content) AS file_size FROM pet WHERE photo IS NULL",
-                reader(new JdbcTemplate(new SingleConnectionDataSource(url, /* suppressClose= */ true)), label),
-                "UPDATE pet SET photo = :key WHERE id = :id AND photo IS NULL");
+                        new SingleConnectionDataSource(url, /* suppressClose= */ true),
+                        "files/pets/",
+                        "pet.photo",
+                        reader(new JdbcTemplate(new SingleConnectionDataSource(url, /* suppressClose= */ true)), label))
+                .withColumns("LENGTH(content) AS file_size");
         Applications.plain()
                 .withBean(DataSource.class, () -> new DriverManagerDataSource(url))
                 .withBean(FileMove.class, () -> move)
@@ -37,10 +37,15 @@ final class MovingInstance {
     }
 
     private static FileMove.Source reader(JdbcTemplate sql, String label) {
-        return row -> {
-            sql.update("INSERT INTO opened (instance) VALUES (?)", label);
-            return new ByteArrayResource(Objects.requireNonNull(
-                    sql.queryForObject("SELECT content FROM pet WHERE id = ?", byte[].class, row.get("id"))));
-        };
+        return row ->
+                new ByteArrayResource(Objects.requireNonNull(
+                        sql.queryForObject("SELECT content FROM pet WHERE id = ?", byte[].class, row.get("id")))) {
+                    /** A move asks for the name only when it stores the file. */
+                    @Override
+                    public String getFilename() {
+                        sql.update("INSERT INTO copies (instance) VALUES (?)", label);
+                        return "photo";
+                    }
+                };
     }
 }

@@ -1,31 +1,40 @@
 package io.keplerfs.spring.moves;
 
 import io.keplerfs.inner.UploadPath;
-import io.keplerfs.text.Excerpt;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.regex.Pattern;
 import javax.sql.DataSource;
+import org.jspecify.annotations.Nullable;
 import org.springframework.core.io.Resource;
 
-/** What the application says about a move. {@code FileMove.of} explains the parts. */
-public record MovePlan(DataSource database, UploadPath folder, String rows, Source content, String update) {
-    static final String KEY = "key";
-
-    private static final Pattern KEY_PARAMETER = Pattern.compile(":" + KEY + "\\b");
-
-    /** Finds the old content of a row. */
+/** What the application says about a move. {@code FileMove} explains the parts. */
+public record MovePlan(
+        DataSource database,
+        UploadPath folder,
+        String table,
+        String keyColumn,
+        List<String> ids,
+        List<String> columns,
+        Source content) {
+    /** Finds the old content of a row, or returns null if it has none. */
     public interface Source {
+        @Nullable
         Resource open(Map<String, Object> row) throws Exception;
     }
 
     public MovePlan {
         Objects.requireNonNull(database, "database");
-        rows = rows.strip().replaceFirst(";$", "");
-        if (!KEY_PARAMETER.matcher(update).find()) {
-            throw new IllegalArgumentException(
-                    "'" + Excerpt.of(update)
-                            + "' lacks the parameter :key. Write it as UPDATE pet SET photo = :key WHERE id = :id AND photo IS NULL");
+        if (ids.isEmpty()) {
+            throw new IllegalArgumentException("a move needs at least one column that identifies a row of " + table);
         }
+    }
+
+    public MovePlan withIds(List<String> names) {
+        return new MovePlan(database, folder, table, keyColumn, names, columns, content);
+    }
+
+    public MovePlan withColumns(List<String> expressions) {
+        return new MovePlan(database, folder, table, keyColumn, ids, expressions, content);
     }
 }

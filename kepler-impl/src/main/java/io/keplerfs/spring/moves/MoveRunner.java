@@ -10,6 +10,7 @@ import io.keplerfs.lock.LeaseOptions;
 import io.keplerfs.work.IsolatedThreads;
 import java.io.InputStream;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
@@ -23,17 +24,26 @@ import org.slf4j.LoggerFactory;
 import org.springframework.dao.InvalidDataAccessApiUsageException;
 
 /**
- * Runs one move on its own thread: it counts the rows, waits for the rollout, takes the lock, and makes a pass. The lock only saves work.
+ * Runs one move on its own thread: it waits for the rollout, takes the lock, and makes a pass, again and again. The lock only saves work.
  * If two instances move the same row, the update lets one of them win, and the other deletes its file. Thread-safe.
  */
 public final class MoveRunner implements AutoCloseable {
-    /** Stores a file under a new key in the folder of the move. */
+    /** Has the files of the bucket. */
     public interface Storage {
-        FileInfo store(@Nullable String name, @Nullable String contentType, InputStream content);
+        /** Stores a file under a new key. */
+        FileInfo store(String prefix, @Nullable String name, @Nullable String contentType, InputStream content);
+
+        /** Tells the sweep that a row no longer has this key. */
+        void giveUp(String key);
     }
 
     /** The locks are in the trash of the bucket, where the application does not list them. */
     private static final String LOCKS = ".kepler-moves/";
+
+    private static final String UPLOADS = ".kepler-move-uploads/";
+
+    /** A pass reads all old content. If it changes nothing, the instance rests for so many times as long. */
+    private static final int REST_PER_CHECK = 10;
 
     /** A waiting instance takes over only if it has watched a silent holder for longer than the ttl. */
     private static final LeaseOptions LOCK =
@@ -55,6 +65,10 @@ public final class MoveRunner implements AutoCloseable {
     private final IsolatedThreads threads = new IsolatedThreads();
     private final Thread thread;
     private volatile boolean isClosed;
+
+    // Confined to the thread.
+    private final Removals removals = new Removals(Instant::now);
+    private Duration shortestRest = Duration.ZERO;
 
     /** @param name is the same on all instances */
     public MoveRunner(String name, MovePlan plan, KeplerCluster cluster, Rollout rollout, Storage storage) {
@@ -79,9 +93,10 @@ public final class MoveRunner implements AutoCloseable {
         try {
             for (Duration pause = SHORTEST_PAUSE; !isClosed; pause = pause.multipliedBy(2)) {
                 long movedBefore = progress.moved();
+                shortestRest = Duration.ZERO;
                 Duration longest = tryStep();
                 pause = progress.moved() > movedBefore ? SHORTEST_PAUSE : Collections.min(List.of(pause, longest));
-                TimeUnit.MILLISECONDS.sleep(pause.toMillis());
+                TimeUnit.MILLISECONDS.sleep(Math.max(pause.toMillis(), shortestRest.toMillis()));
             }
         } catch (InterruptedException closing) {
             log.debug("the move '{}' has stopped", name);
@@ -93,9 +108,11 @@ public final class MoveRunner implements AutoCloseable {
         try {
             return step();
         } catch (KeplerException unavailable) {
+            progress.showChecked(Optional.empty());
             become("waiting for the cluster", String.valueOf(unavailable.getMessage()));
             return LONGEST_WAIT;
         } catch (RuntimeException failure) {
+            progress.showChecked(Optional.empty());
             String cause = failure instanceof InvalidDataAccessApiUsageException
                     ? String.valueOf(failure.getMessage())
                     : failure.getClass().getSimpleName() + ", as the log of this instance explains";
@@ -107,21 +124,15 @@ public final class MoveRunner implements AutoCloseable {
     }
 
     private Duration step() throws KeplerException {
-        long remaining = new MoveTable(plan).count();
-        progress.showRemaining(remaining);
-        if (remaining == 0) {
-            progress.clearFailures();
-            become("done");
-            return LONGEST_REST;
-        }
         Optional<String> obstacle = rollout.obstacle();
         if (obstacle.isPresent()) {
+            progress.showChecked(Optional.empty());
             become("waiting for the rollout", obstacle.get());
             return LONGEST_WAIT;
         }
         Optional<Lease> lock = lock(Duration.ZERO);
         if (lock.isEmpty()) {
-            become("another instance moves the files");
+            becomeUnlessDone("another instance moves the files");
             lock = lock(LOCK.patience());
         }
         return lock.isEmpty() ? SHORTEST_PAUSE : pass(lock.get());
@@ -136,19 +147,22 @@ public final class MoveRunner implements AutoCloseable {
         }
     }
 
-    private Duration pass(Lease lock) {
+    private Duration pass(Lease lock) throws KeplerException {
         ScheduledExecutorService renewals =
                 Executors.newSingleThreadScheduledExecutor(work -> threads.newThread("kepler-move-lock", work));
         try (lock) {
             var unused = lock.keepRenewing(renewals, lost -> log.info("the move '{}' has lost its lock", name));
-            progress.showRemaining(new MoveTable(plan).count());
-            become("moving");
-            long failures = new MovePass(plan, cluster.bucket(plan.folder().bucket()), storage, progress)
-                    .run(() -> !isClosed && lock.isHeld());
-            if (failures == 0) {
-                progress.clearFailures();
+            becomeUnlessDone("moving");
+            Instant began = Instant.now();
+            long movedBefore = progress.moved();
+            SeenUploads uploads = SeenUploads.load(cluster.bucket(plan.folder().trash()), UPLOADS + name);
+            boolean isDone = new MovePass(plan, cluster.bucket(plan.folder().bucket()), storage, uploads, progress)
+                    .run(removals, () -> !isClosed && lock.isHeld());
+            progress.showChecked(Optional.of(began).filter(time -> isDone));
+            become(isDone ? "done" : "resting before the next pass");
+            if (progress.moved() == movedBefore && lock.isHeld()) {
+                shortestRest = Duration.between(began, Instant.now()).abs().multipliedBy(REST_PER_CHECK);
             }
-            become("resting before the next pass");
             return lock.isHeld() ? LONGEST_REST : LONGEST_WAIT;
         } finally {
             renewals.shutdownNow();
@@ -157,6 +171,12 @@ public final class MoveRunner implements AutoCloseable {
 
     private void become(String state) {
         become(state, "");
+    }
+
+    private void becomeUnlessDone(String state) {
+        if (!progress.isDone()) {
+            become(state);
+        }
     }
 
     private void become(String state, String why) {

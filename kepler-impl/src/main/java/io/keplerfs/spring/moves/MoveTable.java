@@ -1,28 +1,29 @@
 package io.keplerfs.spring.moves;
 
+import java.sql.ResultSet;
+import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import java.util.Objects;
-import java.util.function.Predicate;
+import java.util.Optional;
+import java.util.StringJoiner;
 import org.jspecify.annotations.Nullable;
 import org.springframework.dao.InvalidDataAccessApiUsageException;
 import org.springframework.jdbc.core.ColumnMapRowMapper;
 import org.springframework.jdbc.core.JdbcTemplate;
-import org.springframework.jdbc.core.RowCallbackHandler;
-import org.springframework.jdbc.core.namedparam.AbstractSqlParameterSource;
-import org.springframework.jdbc.core.namedparam.NamedParameterJdbcTemplate;
 import org.springframework.jdbc.datasource.DataSourceTransactionManager;
+import org.springframework.jdbc.support.JdbcUtils;
 import org.springframework.transaction.support.TransactionTemplate;
-import org.springframework.util.LinkedCaseInsensitiveMap;
 
-/** Runs the statements of a move. It holds no connection while a file is stored. Confined to the thread of its move. */
+/** Writes and runs the statements of a move. It holds no connection while a file is stored. Confined to the thread of its move. */
 final class MoveTable {
+    /** So many rows are in memory at once. */
+    private static final int PORTION = 1000;
+
     private static final int TIMEOUT_SECONDS = 600;
 
     private final MovePlan plan;
     private final TransactionTemplate transactions;
-    private boolean isUpdateTried;
 
     MoveTable(MovePlan plan) {
         this.plan = plan;
@@ -36,65 +37,87 @@ final class MoveTable {
     }
 
     long count() {
-        String query = "SELECT COUNT(*) FROM (" + plan.rows() + "\n) unmoved";
+        String query = "SELECT COUNT(*) FROM " + plan.table();
         return Objects.requireNonNull(
                 transactions.execute(status -> statements().queryForObject(query, Long.class)));
     }
 
-    /** Reads the first rows of the query, and returns the wanted ones among them. */
-    List<Map<String, Object>> first(int count, Predicate<Map<String, Object>> isWanted) {
-        List<Map<String, Object>> rows = new ArrayList<>();
+    /**
+     * Reads the next rows in the order of their ids.
+     *
+     * @throws InvalidDataAccessApiUsageException if an id is null or not unique
+     */
+    List<MoveRow> after(Optional<MoveRow> last) {
+        List<Object> parameters = new ArrayList<>();
+        String ids = String.join(", ", plan.ids());
+        StringJoiner selected = new StringJoiner(", ").add(plan.keyColumn()).add(ids);
+        plan.columns().forEach(selected::add);
+        String query = "SELECT " + selected + " FROM " + plan.table()
+                + last.map(row -> " WHERE " + laterThan(row, parameters)).orElse("") + " ORDER BY " + ids;
         JdbcTemplate statements = statements();
-        statements.setMaxRows(count);
-        RowCallbackHandler collect = result -> {
-            Map<String, Object> row = new ColumnMapRowMapper().mapRow(result, 0);
-            if (isWanted.test(row)) {
-                rows.add(row);
-            }
-        };
-        transactions.executeWithoutResult(status -> statements.query(plan.rows(), collect));
-        return rows;
+        statements.setMaxRows(PORTION + 1); // The next portion would pass over a twin of the last row.
+        List<MoveRow> rows = Objects.requireNonNull(
+                transactions.execute(status -> statements.query(query, this::read, parameters.toArray())));
+        if (rows.stream().map(MoveRow::id).distinct().count() < rows.size()) {
+            throw wrongId();
+        }
+        return rows.subList(0, Math.min(PORTION, rows.size()));
+    }
+
+    /** Not every database can compare tuples. */
+    private String laterThan(MoveRow row, List<Object> parameters) {
+        StringJoiner any = new StringJoiner(" OR ");
+        for (int count = 1; count <= plan.ids().size(); count++) {
+            any.add(String.join(" = ? AND ", plan.ids().subList(0, count)) + " > ?");
+            parameters.addAll(row.ids().subList(0, count));
+        }
+        return any.toString();
+    }
+
+    private MoveRow read(ResultSet result, int number) throws SQLException {
+        List<Object> ids = new ArrayList<>();
+        for (int id = 0; id < plan.ids().size(); id++) {
+            ids.add(Optional.ofNullable(JdbcUtils.getResultSetValue(result, 2 + id))
+                    .orElseThrow(this::wrongId));
+        }
+        return new MoveRow(ids, result.getString(1), new ColumnMapRowMapper().mapRow(result, number));
+    }
+
+    private InvalidDataAccessApiUsageException wrongId() {
+        return new InvalidDataAccessApiUsageException("the columns " + plan.ids() + " do not identify each row of "
+                + plan.table() + ". Name its primary key with FileMove.withId");
     }
 
     /**
-     * Sets the key of a row, and returns false if that has changed or gone. The first update runs twice in its transaction, which shows
-     * whether it would overwrite the key of a user's upload.
+     * Replaces the key that a row had when it was read. Returns false if it has another one now, or has gone.
      *
      * @param beforeCommit after any failure that comes before it, no row has the key
-     * @throws InvalidDataAccessApiUsageException if the statement is wrong for every row
      */
-    boolean setKey(Map<String, Object> row, String key, Runnable beforeCommit) {
-        Map<String, Object> parameters = new LinkedCaseInsensitiveMap<>();
-        parameters.putAll(row);
-        parameters.put(MovePlan.KEY, key);
-        NamedParameterJdbcTemplate statements = new NamedParameterJdbcTemplate(statements());
+    boolean setKey(MoveRow row, @Nullable String key, Runnable beforeCommit) {
+        List<Object> parameters = new ArrayList<>();
+        Optional.ofNullable(key).ifPresent(parameters::add);
+        parameters.addAll(row.ids());
+        Optional.ofNullable(row.key()).ifPresent(parameters::add);
+        String update = "UPDATE " + plan.table() + " SET " + plan.keyColumn() + (key == null ? " = NULL" : " = ?")
+                + " WHERE " + String.join(" = ? AND ", plan.ids()) + " = ? AND " + plan.keyColumn()
+                + (row.key() == null ? " IS NULL" : " = ?");
         return Objects.requireNonNull(transactions.execute(status -> {
-            int changed = update(statements, parameters);
+            int changed = statements().update(update, parameters.toArray());
             if (changed > 1) {
+                throw wrongId();
+            } else if (changed == 1 && key != null && !key.equals(keyOf(row))) {
                 throw new InvalidDataAccessApiUsageException(
-                        "the update changes " + changed + " rows at once. Let it name one, as with WHERE id = :id");
-            } else if (changed == 1 && !isUpdateTried && update(statements, parameters) != 0) {
-                throw new InvalidDataAccessApiUsageException(
-                        "the update also changes a row that has a key. Add a condition such as AND photo IS NULL");
+                        "the column " + plan.keyColumn() + " does not keep a key as it is. Make it a VARCHAR(255)");
             }
-            isUpdateTried |= changed == 1;
             beforeCommit.run();
             return changed == 1;
         }));
     }
 
-    /** The template would copy a map, and then tell ID from id. */
-    private int update(NamedParameterJdbcTemplate statements, Map<String, Object> parameters) {
-        return statements.update(plan.update(), new AbstractSqlParameterSource() {
-            @Override
-            public boolean hasValue(String name) {
-                return parameters.containsKey(name);
-            }
-
-            @Override
-            public @Nullable Object getValue(String name) {
-                return parameters.get(name);
-            }
-        });
+    /** A database that is not strict cuts a long text off without an error. */
+    private @Nullable String keyOf(MoveRow row) {
+        String query = "SELECT " + plan.keyColumn() + " FROM " + plan.table() + " WHERE "
+                + String.join(" = ? AND ", plan.ids()) + " = ?";
+        return statements().queryForObject(query, String.class, row.ids().toArray());
     }
 }
