@@ -1,47 +1,119 @@
+import com.zaxxer.hikari.HikariDataSource;
 import java.io.ByteArrayInputStream;
 import java.io.InputStream;
-import java.sql.Connection;
-import java.sql.DriverManager;
-import java.sql.PreparedStatement;
-import java.sql.ResultSet;
-import java.sql.SQLException;
-import java.util.concurrent.ArrayBlockingQueue;
-import java.util.concurrent.BlockingQueue;
+import java.util.List;
+import java.util.OptionalLong;
+import org.springframework.jdbc.core.JdbcTemplate;
+import org.springframework.jdbc.support.JdbcTransactionManager;
+import org.springframework.transaction.support.TransactionOperations;
+import org.springframework.transaction.support.TransactionTemplate;
 
-/** A bytea column of PostgreSQL, with pooled connections. From its fifth use, the driver prepares a statement and reads in binary. */
-record ByteaStorage(BlockingQueue<Connection> pool) implements Storage {
-    static Storage connect(String address, int connections) throws SQLException {
-        BlockingQueue<Connection> pool = new ArrayBlockingQueue<>(connections);
-        while (pool.size() < connections) {
-            pool.add(DriverManager.getConnection("jdbc:postgresql://" + address + "/postgres?user=postgres"));
-        }
-        return new ByteaStorage(pool);
+/**
+ * A bytea column of PostgreSQL, with pooled connections. From its fifth use, the driver prepares a statement and reads in binary.
+ *
+ * @param puts surrounds each put, with a transaction of Spring or with nothing
+ */
+record ByteaStorage(HikariDataSource pool, JdbcTemplate sql, TransactionOperations puts) implements Storage {
+    static ByteaStorage connect(String address, boolean hasTransactions) {
+        HikariDataSource pool = new HikariDataSource();
+        pool.setJdbcUrl("jdbc:postgresql://" + address + "/postgres?user=postgres");
+        pool.setMaximumPoolSize(CONNECTIONS);
+        pool.setMinimumIdle(CONNECTIONS / 4);
+        return new ByteaStorage(
+                pool,
+                new JdbcTemplate(pool),
+                hasTransactions
+                        ? new TransactionTemplate(new JdbcTransactionManager(pool))
+                        : TransactionOperations.withoutTransaction());
     }
 
     @Override
-    public void put(String key, byte[] content) throws SQLException {
-        Connection connection = pool.remove();
-        try (PreparedStatement insert = connection.prepareStatement("insert into files values (?, ?)")) {
-            insert.setString(1, key);
-            insert.setBytes(2, content);
-            insert.executeUpdate();
-        } finally {
-            pool.add(connection);
-        }
+    public void put(String key, byte[] content) {
+        puts.executeWithoutResult(status -> sql.update("insert into files values (?, ?)", key, content));
     }
 
     @Override
-    public InputStream open(String key) throws SQLException {
-        Connection connection = pool.remove();
-        try (PreparedStatement select = connection.prepareStatement("select content from files where name = ?")) {
-            select.setString(1, key);
-            ResultSet row = select.executeQuery();
-            if (!row.next()) {
-                throw new SQLException(key + " is missing");
-            }
-            return new ByteArrayInputStream(row.getBytes(1));
-        } finally {
-            pool.add(connection);
-        }
+    public void overwrite(String key, byte[] content) {
+        sql.update(
+                "insert into files values (?, ?) on conflict (name) do update set content = excluded.content",
+                key,
+                content);
+    }
+
+    @Override
+    public boolean putIfAbsent(String key, byte[] content) {
+        return sql.update("insert into files values (?, ?) on conflict do nothing", key, content) == 1;
+    }
+
+    @Override
+    public void putUnderLock(String lock, String key, byte[] content) {
+        sql.update("insert into files select ?, ? from pg_advisory_xact_lock(hashtext(?))", key, content, lock);
+    }
+
+    @Override
+    public InputStream open(String key) {
+        return bytes("select content from files where name = ?", key);
+    }
+
+    @Override
+    public InputStream openRange(String key, int from, int length) {
+        return bytes("select substring(content from ? for ?) from files where name = ?", from + 1, length, key);
+    }
+
+    private InputStream bytes(String query, Object... arguments) {
+        return sql.queryForObject(query, (row, number) -> new ByteArrayInputStream(row.getBytes(1)), arguments);
+    }
+
+    @Override
+    public OptionalLong sizeBytes(String key) {
+        return sql.query(
+                "select octet_length(content) from files where name = ?",
+                rows -> rows.next() ? OptionalLong.of(rows.getLong(1)) : OptionalLong.empty(),
+                key);
+    }
+
+    /** It also reads the sizes, as a listing of a bucket does. */
+    @Override
+    public List<String> list(String folder) {
+        return sql.query(
+                "select name, octet_length(content) from files where name > ? and name < ? order by name",
+                (row, number) -> row.getString(1),
+                folder,
+                folder + '~');
+    }
+
+    @Override
+    public void copy(String from, String to) {
+        sql.update("insert into files select ?, content from files where name = ?", to, from);
+    }
+
+    @Override
+    public void move(String from, String to) {
+        sql.update("update files set name = ? where name = ?", to, from);
+    }
+
+    @Override
+    public void setNote(String key, String note) {
+        sql.update("update files set note = ? where name = ?", note, key);
+    }
+
+    @Override
+    public String note(String key) {
+        return sql.queryForObject("select note from files where name = ?", String.class, key);
+    }
+
+    @Override
+    public boolean delete(String key) {
+        return sql.update("delete from files where name = ?", key) == 1;
+    }
+
+    @Override
+    public int deleteAll(List<String> keys) {
+        return sql.update("delete from files where name = any(?)", (Object) keys.toArray(String[]::new));
+    }
+
+    @Override
+    public void close() {
+        pool.close();
     }
 }
