@@ -52,7 +52,7 @@ final class Erasure {
     private final UploadTrash places;
     private final SweepTally tally;
     private final Sweep.Claim claim;
-    private final Instant now;
+    private final SweepTime now;
     private final boolean isDryRun;
     private final boolean isRestored;
     private final boolean isConfirmed;
@@ -67,7 +67,7 @@ final class Erasure {
             ErasureOrder.Creations creations,
             SweepTally tally,
             Sweep.Claim claim,
-            Instant now,
+            SweepTime now,
             boolean isDryRun)
             throws KeplerException {
         this.settings = settings;
@@ -147,7 +147,9 @@ final class Erasure {
             close();
         } else if (isConfirmed && !isDryRun) {
             order.narrowTo(settings, left);
-        } else if (!isConfirmed && !left.isEmpty() && !SweepState.isRecent(order.time(), SweepState.MINUTE, now)) {
+        } else if (!isConfirmed
+                && !left.isEmpty()
+                && !SweepState.isRecent(order.time(), SweepState.MINUTE, now.date())) {
             tally.add(Count.UNCONFIRMED_ERASURES, order.target());
         }
     }
@@ -206,7 +208,7 @@ final class Erasure {
                 }
             } else if (version.marker()) {
                 due.add(version);
-            } else if (UploadTrash.isHeld(file, now)) {
+            } else if (UploadTrash.isHeld(file, now.date())) {
                 left.add(file.key());
                 held.add(file.key());
             } else if (mayGetRow) {
@@ -276,6 +278,6 @@ final class Erasure {
     }
 
     private boolean isYoung(FileInfo file) {
-        return !file.modifiedAt().isBefore(now.minus(settings.after()));
+        return !now.isOlder(file, settings.after());
     }
 }

@@ -97,9 +97,7 @@ final class Sweep {
     private final SweepTally tally = new SweepTally();
     private final UploadTrash places;
     private final List<Erasure> erasures = new ArrayList<>();
-    private final Instant now;
-    private final Instant unusedBefore;
-    private final Instant expiredBefore;
+    private final SweepTime now;
     private final Instant began;
     private final boolean isTrusted;
     private boolean keepsLedger;
@@ -107,7 +105,7 @@ final class Sweep {
     private long expired;
 
     /** @param now judges the ages of files, and must not be later than the reading of the keys */
-    Sweep(SweepSettings settings, SweepClock clock, Kind kind, Claim claim, Instant now) {
+    Sweep(SweepSettings settings, SweepClock clock, Kind kind, Claim claim, SweepTime now) {
         this.settings = settings;
         this.path = settings.path();
         this.clock = clock;
@@ -115,8 +113,6 @@ final class Sweep {
         this.claim = claim;
         this.places = new UploadTrash(settings.cluster(), path, tally::fail);
         this.now = now;
-        this.unusedBefore = now.minus(settings.after());
-        this.expiredBefore = now.minus(settings.keep());
         this.began = clock.now();
         this.isTrusted = kind == Kind.CONFIRMED || settings.trustsKeys();
     }
@@ -384,13 +380,13 @@ final class Sweep {
 
     /** A key that ends with a slash marks a directory, which no row names. */
     private boolean mayGo(FileInfo file) {
-        return file.modifiedAt().isBefore(unusedBefore)
-                && !UploadTrash.isHeld(file, now)
+        return now.isOlder(file, settings.after())
+                && !UploadTrash.isHeld(file, now.date())
                 && !file.key().endsWith("/");
     }
 
     private boolean isExpired(FileInfo entry) {
-        return entry.modifiedAt().isBefore(expiredBefore);
+        return now.isOlder(entry, settings.keep());
     }
 
     /** A reservation is no file. A sweep has left it when it died, or is so late that its move may fail. */

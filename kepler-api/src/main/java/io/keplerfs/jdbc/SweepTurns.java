@@ -13,6 +13,7 @@ import io.keplerfs.inner.UploadPath;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.function.UnaryOperator;
 
 /**
@@ -48,19 +49,15 @@ final class SweepTurns {
     Optional<SweepReport> run(Seen seen, Sweep.Kind kind) throws KeplerException, InterruptedException {
         TrashBucket.prepare(settings.cluster(), path);
         Turn turn = new Turn(seen);
-        Instant byCluster;
+        FileInfo claim;
         try {
             SweepState claimed = seen.state().claimed(clock.now());
-            byCluster = turn.write(
-                            kind == Sweep.Kind.READING
-                                    ? claimed.with(claimed.reading().opened(clock.now()))
-                                    : claimed)
-                    .modifiedAt();
+            claim = turn.write(
+                    kind == Sweep.Kind.READING ? claimed.with(claimed.reading().opened(clock.now())) : claimed);
         } catch (PreconditionFailedException taken) {
             return Optional.empty();
         }
-        // Neither clock can make a file look old by itself.
-        Instant now = byCluster.isBefore(clock.now()) ? byCluster : clock.now();
+        SweepTime now = SweepTime.of(claim, clock.now());
         UnaryOperator<SweepState> outcome = stillDue -> stillDue.claimed(SweepState.NEVER);
         try {
             SweepReport report = sweep(kind, turn, now);
@@ -76,12 +73,12 @@ final class SweepTurns {
 
     /** Changes nothing, and so needs no claim. */
     SweepReport dryRun() throws KeplerException, InterruptedException {
-        return sweep(Sweep.Kind.DRY_RUN, Sweep.Claim.NONE, clock.now());
+        return sweep(Sweep.Kind.DRY_RUN, Sweep.Claim.NONE, new SweepTime(clock.now(), OptionalLong.empty()));
     }
 
-    private SweepReport sweep(Sweep.Kind kind, Sweep.Claim claim, Instant now)
+    private SweepReport sweep(Sweep.Kind kind, Sweep.Claim claim, SweepTime now)
             throws KeplerException, InterruptedException {
-        Optional<UploadPath> other = kind == Sweep.Kind.READING ? Optional.empty() : overlappingPath(now);
+        Optional<UploadPath> other = kind == Sweep.Kind.READING ? Optional.empty() : overlappingPath(now.date());
         return new Sweep(settings, clock, kind, claim, now).run(other.map(this::describeOverlap));
     }
 
