@@ -113,7 +113,13 @@ class RepeatedFastWritesTest {
         "true, 0, ON_TIME, 5000"
     })
     void aRepetitionLeavesWhatWasWrittenSince(boolean deletes, int appends, Id kind, int millis) {
-        cluster = new VirtualCluster(NODES);
+for (VirtualCluster each : List.of(new VirtualCluster(NODES), new VirtualCluster(NODES, FormatLevel.SIX))) {
+cluster = each;
+repeatThroughEachNode(deletes, appends, kind, millis);
+}
+}
+
+private void repeatThroughEachNode(boolean deletes, int appends, Id kind, int millis) {
         VersionId id = newId(kind);
         writeFast(1, id, deletes);
         pass(30);
@@ -197,8 +203,10 @@ class RepeatedFastWritesTest {
         assertEndsAs("B", id);
     }
 
-    @Test
-    void aFirstAttemptThatIsOnlyLateReplacesABusyFile() {
+    @ParameterizedTest
+@EnumSource(names = {"SIX", "SEVEN"})
+void aFirstAttemptThatIsOnlyLateReplacesABusyFile(FormatLevel level) {
+cluster = new VirtualCluster(NODES, level);
         VersionId id = newId(Id.TIMELESS);
         append(70);
         pass(5);

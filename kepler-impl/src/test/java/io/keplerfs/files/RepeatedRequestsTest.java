@@ -1,5 +1,7 @@
 package io.keplerfs.files;
 
+import io.keplerfs.cluster.register.value.Ledger;
+import java.util.stream.Stream;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -46,10 +48,19 @@ class RepeatedRequestsTest {
     /** More writes than the row of an owner remembers. */
     private static final int MANY = 70;
 
-    private VirtualCluster cluster = new VirtualCluster(3, FormatLevel.NEWEST);
+    private VirtualCluster cluster = new VirtualCluster(3, level());
     private int ids;
 
-    private VersionId newId() {
+    FormatLevel level() {
+ return FormatLevel.NEWEST;
+}
+
+/** A cluster that founds itself has the newest level. */
+private VirtualCluster withJobs() {
+ return level() == FormatLevel.NEWEST ? new VirtualCluster(3) : cluster;
+}
+
+private VersionId newId() {
         cluster.pass(Duration.ofMillis(5));
         return VersionId.notBefore(cluster.node(1).process.time().millis(), ++ids);
     }
@@ -136,7 +147,7 @@ class RepeatedRequestsTest {
     @ParameterizedTest
     @CsvSource({"1, 0, 1", "1, 1, 100", "1, 10, 100", "2, 1, 1"})
     void theRepetitionOfAnAppendReportsTheFirstAttempt(int node, int between, int words) {
-        cluster = new VirtualCluster(3);
+ cluster = withJobs();
         put("start;");
         PutOptions options = firstAttempt();
         String line = "paid;".repeat(words);
@@ -394,7 +405,7 @@ class RepeatedRequestsTest {
     @ParameterizedTest
     @CsvSource({"1", "3"})
     void aRepeatedPutLeavesALaterOneAlthoughAnOwnerHasMissedBoth(int node) {
-        cluster = new VirtualCluster(3);
+ cluster = withJobs();
         NodeId third = cluster.node(3).id();
         put("start;");
         content();
@@ -578,5 +589,44 @@ class RepeatedRequestsTest {
 
         assertThat(cluster.failureOf(putThroughSecond("c", firstAttempt().withIfMatch(replaced.etag()))))
                 .isInstanceOf(PreconditionFailedException.class);
+    }
+
+    @Test
+    void aRepeatedDeleteNeverInventsAFile() {
+        put("start;");
+        cluster.delete(1, KEY);
+        VersionId id = newId();
+        DeleteOptions first = DeleteOptions.defaults().withVersion(id);
+        assertThat(cluster.await(cluster.node(1).bucket().deleteAsync(KEY, first))).isFalse();
+
+        for (DeleteOptions options : List.of(first, DeleteOptions.defaults().retryOf(id))) {
+            CompletableFuture<Boolean> again = cluster.node(2).bucket().deleteAsync(KEY, options);
+
+            assertDoneOrInDoubt(again);
+            assertThat(again.exceptionally(unknown -> false)).isCompletedWithValue(false);
+        }
+    }
+
+    @Test
+    void aQueueThatSendsAnAppendAgainAddsNothingAlthoughItsOutcomeIsDropped() {
+        PutOptions options = firstAttempt();
+        cluster.await(append(1, "paid;", options));
+        for (int line = 0; line <= Ledger.MOST_ENTRIES; line++) {
+            cluster.await(append(1, ".", firstAttempt()));
+        }
+        restart(1, 2, 3);
+
+        assertThat(cluster.failureOf(append(2, "paid;", options))).isInstanceOf(IndeterminateException.class);
+        assertThat(content().replace(".", "")).isEqualTo("paid;");
+    }
+
+    @Test
+    void aLongBacklogOfAQueueIsAppended() {
+        List<PutOptions> backlog = Stream.generate(this::firstAttempt).limit(2 * Ledger.MOST_ENTRIES).toList();
+        cluster.pass(Duration.ofMinutes(5));
+
+        backlog.forEach(options -> cluster.await(append(1, ".", options)));
+
+        assertThat(content()).hasSameSizeAs(backlog);
     }
 }

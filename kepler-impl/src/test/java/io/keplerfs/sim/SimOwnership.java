@@ -231,4 +231,9 @@ final class SimOwnership implements OwnerLookup, OwnershipStageGate {
     public long stage(Store.Snapshot transaction) {
         return script.bugs().has(TransferBug.GATE_NOT_IN_TRANSACTION) ? known : entered(transaction);
     }
+
+ @Override
+ public long mergedMillis() {
+ return 0;
+ }
 }

@@ -252,7 +252,10 @@ public record AcceptorServer(
 
     private Acceptor.Step promise(RegisterRow row, Prepare prepare, LongSupplier floor) {
         if (prepare.mode() == Prepare.Mode.PROMISE) {
-            return Acceptor.promise(row, prepare.ballot(), floor);
+            Acceptor.Step step = Acceptor.promise(row, prepare.ballot(), floor);
+            return step.answer() instanceof Promised promised
+                    ? Acceptor.Step.to(step.row(), promised.afterMerge(gate.mergedMillis()))
+                    : step;
         } else if (prepare.mode() == Prepare.Mode.LOOK) {
             return Acceptor.Step.none(row, Acceptor.look(row, floor));
         }

@@ -18,6 +18,7 @@ final class LedgerEntries {
     private final int mostEntries;
     private final long historyBeganMillis;
     private final Map<VersionId, WriteRequest> requests = new HashMap<>(2);
+    private long mergedMillis;
 
     /**
      * What the proposer knows beside the value.
@@ -44,6 +45,21 @@ final class LedgerEntries {
 
     private WriteRequest requestOf(WriteTask one) {
         return requests.computeIfAbsent(one.write(), id -> one.request(beganMillis));
+    }
+
+    /** The owners may know of a merge that this node has missed. */
+    void noteMerge(long millis) {
+ mergedMillis = Math.max(mergedMillis, millis);
+    }
+
+    /** Whether a request is so old that it may be from before such a merge. It then needs the promises of a majority. */
+    boolean hasOldRequest() {
+        return task.any(one -> isFromBefore(requestOf(one), beganMillis - WriteRequest.NEW.toMillis()));
+    }
+
+    /** A request without a time would be unknown for a day after each merge, and on every node that joins after a forced view. */
+    private boolean isFromBefore(WriteRequest request, long millis) {
+        return request.isRepeatable() && request.tellsItsAge(beganMillis) && request.notBeforeMillis() < millis;
     }
 
     /** Whether only this proposer can have sent the writes. */
@@ -76,11 +92,7 @@ final class LedgerEntries {
         } else if (verdict == Verdict.HIDDEN) {
             return attempts.isNeverChosen ? Verdict.NEW : Verdict.UNKNOWN;
         }
-        // An id without a time would be unknown for a day on every node that joins.
-        boolean isFromBefore = request.isRepeatable()
-                && one.write().notBeforeMillis().isPresent()
-                && request.notBeforeMillis() < historyBeganMillis;
-        return isFromBefore ? Verdict.UNKNOWN : verdict;
+        return isFromBefore(request, Math.max(historyBeganMillis, mergedMillis)) ? Verdict.UNKNOWN : verdict;
     }
 
     /** The ledger of the value that this write makes of the base. */
@@ -107,11 +119,11 @@ final class LedgerEntries {
                 .filter(outcome -> isAnswer)
                 .map(outcome -> with(task, ledger, kind, outcome))
                 .or(() -> Optional.of(ledger)
-                        .filter(raised -> !current.ledger().covers(task.change().missesRequestsUpToMillis())));
+                        .filter(raised -> !current.ledger().covers(task.change().missedRequests())));
     }
 
     private Ledger missed(Ledger ledger) {
-        return ledger.forgetting(task.change().missesRequestsUpToMillis());
+        return ledger.forgetting(task.change().missedRequests());
     }
 
     private Ledger with(WriteTask one, Ledger before, Verdict kind, byte[] outcome) {

@@ -29,4 +29,9 @@ public interface OwnershipStageGate {
     default boolean mayBeOfAnotherCluster(NodeId peer, boolean isVote) {
         return false;
     }
+
+    /** When another cluster has last joined this one, in milliseconds of the cluster's time. It is 0 if this node knows of none. */
+    default long mergedMillis() {
+        return 0;
+    }
 }

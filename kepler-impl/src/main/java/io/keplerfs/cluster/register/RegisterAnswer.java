@@ -16,7 +16,7 @@ import java.util.Optional;
  *
  * <pre>
  * 1 promised   ballot accepted, bool voted, bytes value, bool knows the write, long forgotten up to, long fence,
- *              [ long floor, long hidden up to ]
+ *              [ long floor, long hidden up to, long merged ]
  * 2 accepted
  * 3 refused    ballot promised or accepted instead, ballot accepted
  * 4 stale      long stage of the owner, above the request's
@@ -86,7 +86,7 @@ sealed interface RegisterAnswer {
                         in.bool(),
                         in.int64(),
                         in.int64(),
-                        in.remaining() > 0 ? new Horizons(in.int64(), in.int64()) : Horizons.NONE);
+                        in.remaining() > 0 ? new Horizons(in.int64(), in.int64(), in.int64()) : Horizons.NONE);
             case 2 -> new Accepted();
             case 3 -> new Refused(in.ballot(), in.ballot());
             case 4 -> new Stale(in.int64());
@@ -123,9 +123,14 @@ sealed interface RegisterAnswer {
      *
      * @param floorMillis no request in a removed tombstone of the shard is later
      * @param hiddenUpToMillis no request in a value that the row has had before is later. 0 if the value has seen them all
+     * @param mergedMillis see {@link OwnershipStageGate#mergedMillis}. It is stored in no ledger
      */
-    record Horizons(long floorMillis, long hiddenUpToMillis) {
+    record Horizons(long floorMillis, long hiddenUpToMillis, long mergedMillis) {
         static final Horizons NONE = new Horizons(0, 0);
+
+        Horizons(long floorMillis, long hiddenUpToMillis) {
+            this(floorMillis, hiddenUpToMillis, 0);
+        }
 
         long latestMillis() {
             return Math.max(floorMillis, hiddenUpToMillis);
@@ -154,7 +159,12 @@ sealed interface RegisterAnswer {
         }
 
         Promised knowingWrite() {
-            return new Promised(accepted, voted, value, true, forgottenUpTo, fence);
+            return new Promised(accepted, voted, value, true, forgottenUpTo, fence, horizons);
+        }
+
+        Promised afterMerge(long mergedMillis) {
+            Horizons all = new Horizons(horizons.floorMillis, horizons.hiddenUpToMillis, mergedMillis);
+            return new Promised(accepted, voted, value, knowsWrite, forgottenUpTo, fence, all);
         }
 
         private Promised with(byte[] other) {
@@ -171,7 +181,7 @@ sealed interface RegisterAnswer {
                     .int64(forgottenUpTo)
                     .int64(fence);
             if (!horizons.equals(Horizons.NONE)) {
-                out.int64(horizons.floorMillis).int64(horizons.hiddenUpToMillis);
+                out.int64(horizons.floorMillis).int64(horizons.hiddenUpToMillis).int64(horizons.mergedMillis);
             }
         }
     }

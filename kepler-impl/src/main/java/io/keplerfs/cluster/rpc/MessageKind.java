@@ -53,6 +53,8 @@ public enum MessageKind {
     FORCE_VIEW(101),
     /** View: return whether a merge with that cluster is ordered, and whether you have no file. */
     MERGE_ORDER(103),
+    /** View: my cluster has joined yours at this time, so earlier requests may have run. */
+    MERGED(104),
     /** View: return whether you are stopping, and want to be drained with me. */
     STOPPING(102),
     /** Send this key to the target now, if you hold its lease. A writer waits for it. 125 was a request of 0.1.0-M8. */

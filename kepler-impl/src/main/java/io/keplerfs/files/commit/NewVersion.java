@@ -1,5 +1,6 @@
 package io.keplerfs.files.commit;
 
+import io.keplerfs.cluster.register.level6.DeleteFindings;
 import io.keplerfs.BucketSettings.Versioning;
 import io.keplerfs.KeplerException;
 import io.keplerfs.base.async.Loop;
@@ -40,7 +41,9 @@ final class NewVersion implements HistoryEdit {
     /** Of the last attempt. Empty if that has found the version already. */
     private volatile Optional<FileOutcome> outcome = Optional.empty();
 
-    NewVersion(BucketCatalog buckets, HistoryWriter writer, CommitRequest request) {
+    private final DeleteFindings withoutLedger = new DeleteFindings();
+
+NewVersion(BucketCatalog buckets, HistoryWriter writer, CommitRequest request) {
         this.buckets = buckets;
         this.loop = writer.loop;
         this.excusedUntilNanos = loop.nanoTime();
@@ -163,7 +166,10 @@ final class NewVersion implements HistoryEdit {
         boolean versioned = next.find(id).filter(StoredVersion::versioned).isPresent();
         outcome = Optional.of(FileOutcome.of(manifest, state.file().isPresent(), versioned))
                 .filter(found -> history.find(id).isEmpty() && !current.names(id));
-        return next;
+if (isDelete() && !current.hasLedger()) {
+  outcome.ifPresent(found -> withoutLedger.attempted(current, found.existed()));
+}
+return next;
     }
 
     @Override
@@ -208,9 +214,17 @@ final class NewVersion implements HistoryEdit {
         boolean versioned = found.map(FileOutcome::versioned)
                 .or(() -> History.of(done.value()).find(id).map(StoredVersion::versioned))
                 .orElseGet(this::isOn);
-        return new CommitOutcome.Committed(
-                done, versioned, found.filter(any -> isDelete()).map(FileOutcome::existed));
-    }
+        return new CommitOutcome.Committed(done, versioned, isDelete() ? existed(done, triedElsewhere) : Optional.empty());
+}
+
+private Optional<Boolean> existed(ChangeResult.Done done, boolean triedElsewhere) {
+  RegisterValue value = done.value();
+  if (value.hasLedger()) {
+    return FileOutcome.in(done, id).map(FileOutcome::existed);
+  }
+  return withoutLedger.existed(id, value, triedElsewhere, base -> History.of(value).find(base).map(kept -> !kept.isMarker()))
+     .or(() -> Optional.of(true).filter(file -> hasEtag()));
+}
 
     /** Whether {@link #committed} only guesses that a put was stored as a version that stays. */
     boolean isGuess(CommitOutcome.Committed committed) {

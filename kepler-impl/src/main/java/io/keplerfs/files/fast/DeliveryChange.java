@@ -1,5 +1,6 @@
 package io.keplerfs.files.fast;
 
+import io.keplerfs.cluster.register.value.Ledger;
 import io.keplerfs.cluster.register.value.ChangeFunction;
 import io.keplerfs.cluster.register.value.RegisterValue;
 import io.keplerfs.values.VersionId;
@@ -30,7 +31,12 @@ final class DeliveryChange implements ChangeFunction {
         this.decision = decision;
     }
 
-    /** For a write that is no repetition, and so replaces what its writer knew. */
+    /** The same delivery with another decision. */
+DeliveryChange with(ChangeFunction other) {
+ return new DeliveryChange(written, mergedMillis, other, isNew);
+}
+
+/** For a write that is no repetition, and so replaces what its writer knew. */
     DeliveryChange asNew(ChangeFunction other) {
         return new DeliveryChange(written, mergedMillis, other, true);
     }
@@ -63,12 +69,12 @@ final class DeliveryChange implements ChangeFunction {
     }
 
     @Override
-    public long missesRequestsUpToMillis() {
-        return mergedMillis.isPresent() ? latestRequestMillis(written, mergedMillis.getAsLong()) : unnamedUpToMillis;
+    public Ledger missedRequests() {
+ return mergedMillis.isPresent() ? requestsOf(written, mergedMillis.getAsLong()) : Ledger.EMPTY.forgetting(unnamedUpToMillis);
     }
 
     /** The clock of a client of the former cluster may have been ahead of the merge. */
-    static long latestRequestMillis(RegisterValue former, long mergedMillis) {
-        return Math.max(mergedMillis, former.hasLedger() ? former.ledger().latestMillis() : 0);
+    static Ledger requestsOf(RegisterValue former, long mergedMillis) {
+ return (former.hasLedger() ? former.ledger() : Ledger.EMPTY).forgetting(mergedMillis);
     }
 }

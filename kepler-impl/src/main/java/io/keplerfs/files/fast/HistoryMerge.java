@@ -1,5 +1,6 @@
 package io.keplerfs.files.fast;
 
+import io.keplerfs.cluster.register.value.Ledger;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 import static java.util.concurrent.CompletableFuture.failedFuture;
 
@@ -260,11 +261,10 @@ final class HistoryMerge {
             }
 
             @Override
-            public long missesRequestsUpToMillis() {
+            public Ledger missedRequests() {
                 return doubt.mergedMillis().isPresent()
-                        ? DeliveryChange.latestRequestMillis(
-                                doubt.written(), doubt.mergedMillis().getAsLong())
-                        : 0;
+                        ? DeliveryChange.requestsOf(
+                                doubt.written(), doubt.mergedMillis().getAsLong()) : Ledger.EMPTY;
             }
         };
         return writer.committer.repeat(key, write, record, TIMEOUT);

@@ -1,5 +1,7 @@
 package io.keplerfs.files.fast;
 
+import io.keplerfs.cluster.register.level6.FastWriteDoubts.Verdict;
+import io.keplerfs.cluster.register.level6.FastWriteDoubts;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import com.google.common.cache.CacheBuilder;
@@ -41,33 +43,28 @@ final class RepeatedFastWrites {
 
     private final Loop loop;
     private final Registers registers;
+    private final FastWriteDoubts withoutLedgers;
     private final Map<Map.Entry<RegisterKey, VersionId>, State> states = CacheBuilder.newBuilder()
             .maximumSize(MOST_WRITES)
             .<Map.Entry<RegisterKey, VersionId>, State>build()
             .asMap();
 
-    /** Without ledgers: the pending writes whose ids are from before this node's start. An earlier run may have seen them replaced. */
-    private final Set<Map.Entry<RegisterKey, VersionId>> olderThanMemory = ConcurrentHashMap.newKeySet();
-
-    private final long startNanos;
-
     RepeatedFastWrites(Loop loop, Registers registers) {
-        this.startNanos = loop.nanoTime();
+        this.withoutLedgers = new FastWriteDoubts(loop);
         this.loop = loop;
         this.registers = registers;
     }
 
     void noteFirstAttempt(RegisterKey key, VersionId write) {
 
-        long startMillis = loop.time().millis() - TimeUnit.NANOSECONDS.toMillis(loop.nanoTime() - startNanos);
-        if (!registers.hasLedgers() && write.notBeforeMillis().orElse(startMillis) < startMillis) {
-            olderThanMemory.add(Map.entry(key, write));
+        if (!registers.hasLedgers()) {
+ withoutLedgers.noteFirstAttempt(key, write);
         }
     }
 
     void noteEnded(PendingWriteRow pending) {
         states.put(nameOf(pending), State.ENDED);
-        olderThanMemory.remove(nameOf(pending));
+        withoutLedgers.noteEnded(pending.key(), pending.id());
     }
 
     boolean hasEnded(RegisterKey key, VersionId write) {
@@ -93,10 +90,14 @@ final class RepeatedFastWrites {
             }
             return change.apply(current);
         });
-        ChangeFunction inDoubt = current -> inDoubt(pending, change.apply(current), current);
-        Supplier<CompletableFuture<ChangeResult>> repeat =
-                () -> registers.repeat(pending.key(), pending.id(), isNew(pending) ? asNew : inDoubt, terms);
-        if (isNew(pending) || olderThanMemory.contains(nameOf(pending))) {
+        ChangeFunction inDoubt = change.with(current -> inDoubt(pending, change.apply(current), current));
+Supplier<CompletableFuture<ChangeResult>> repeat = () -> verdictOn(pending, terms.timeout())
+  .thenCompose(verdict -> registers.repeat(pending.key(), pending.id(), switch (verdict) {
+     case NEW -> asNew;
+     case REPEATED -> current -> new ChangeFunction.Keep();
+     case IN_DOUBT -> inDoubt;
+  }, terms));
+if (isNew(pending) || withoutLedgers.isOlderThanMemory(pending.key(), pending.id())) {
             return repeat.get();
         }
         Deadline deadline = Deadline.after(loop, terms.timeout());
@@ -109,7 +110,15 @@ final class RepeatedFastWrites {
                         : completedFuture(result));
     }
 
-    /** Enters a pending write into the ledger as done, because a later write through this node has replaced it. Never fails. */
+    /** For a write that the promises of its owners have not judged. */
+private CompletableFuture<Verdict> verdictOn(PendingWriteRow pending, Duration timeout) {
+  if (isNew(pending) || registers.hasLedgers()) {
+    return completedFuture(isNew(pending) ? Verdict.NEW : Verdict.IN_DOUBT);
+  }
+  return registers.recall(pending.key(), pending.id(), timeout).thenApply(known -> withoutLedgers.judge(pending.key(), pending.id(), known));
+}
+
+/** Enters a pending write into the ledger as done, because a later write through this node has replaced it. Never fails. */
     CompletableFuture<?> noteReplaced(PendingWriteRow pending, Duration timeout) {
         if (!registers.hasLedgers()) {
             return completedFuture(true);

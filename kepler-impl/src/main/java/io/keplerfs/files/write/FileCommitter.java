@@ -1,5 +1,6 @@
 package io.keplerfs.files.write;
 
+import java.util.OptionalLong;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 import static java.util.concurrent.CompletableFuture.failedFuture;
 
@@ -217,6 +218,11 @@ public record FileCommitter(
 
     /** Ends a put that has failed before its commit. It succeeds if an earlier attempt has happened. See {@link FirstAnswers#refuse}. */
     CompletableFuture<FileInfo> refuse(PutTarget put, KeplerException failure) {
+ return refuse(put, failure, OptionalLong.empty());
+}
+
+/** @param triedAtMillis when an earlier attempt may have happened, although the request states a later time */
+CompletableFuture<FileInfo> refuse(PutTarget put, KeplerException failure, OptionalLong triedAtMillis) {
         if (put.options().version().isEmpty()
                 || put.isFast()
                 || put.attemptOf().isPresent()
@@ -227,8 +233,9 @@ public record FileCommitter(
         // The content may have taken any time.
         put.call().deadline.restart();
         put.call().answersFromStore();
-        return answers()
-                .refuse(put.register(), version, termsOf(put, version, BallotWindow.ANY), failure)
+        Terms stated = termsOf(put, version, BallotWindow.ANY);
+Terms terms = triedAtMillis.isEmpty() ? stated : stated.with(stated.requestOf(version, loop.time().millis()).triedAt(triedAtMillis.getAsLong()));
+return answers().refuse(put.register(), version, terms, failure)
                 .thenCompose(done -> answers()
                         .describe(put.register(), version, done, put.call().left())
                         .thenApply(file -> file.withReceipt(receipt(put, done, null))));
@@ -261,7 +268,13 @@ public record FileCommitter(
                 && (!views.ownsData() || views.candidacy().mayAbandonDisk() || isLeavingIn(Ownership::newest));
     }
 
-    private boolean isLeavingIn(Function<Ownership, View> which) {
+    /** As {@link #mustReachOwners(Durability)}. An id from before a merge may have run in the other cluster, which only a commit can answer. */
+boolean mustReachOwners(Durability durability, Optional<VersionId> chosen) {
+  return mustReachOwners(durability)
+     || (durability == Durability.FAST && chosen.filter(id -> id.notBeforeMillis().orElse(Long.MAX_VALUE) < views.mergedMillis()).isPresent());
+}
+
+private boolean isLeavingIn(Function<Ownership, View> which) {
         return views.ownership()
                 .map(which)
                 .filter(view ->
@@ -311,7 +324,7 @@ public record FileCommitter(
         if (asked.durability() == Durability.FAST) {
             refuseFastConditions(WriteCondition.of(asked));
         }
-        DeleteOptions options = mustReachOwners(asked.durability()) ? asked.withDurability(Durability.QUORUM) : asked;
+        DeleteOptions options = mustReachOwners(asked.durability(), asked.version()) ? asked.withDurability(Durability.QUORUM) : asked;
         return findBucket(bucket, asked.durability(), call.left())
                 .thenApply(record -> record.registerOf(bucket, key))
                 .thenCompose(register -> saveTargetOfMove(bucket, register, options, call)
@@ -387,13 +400,13 @@ public record FileCommitter(
         return delete(register, WriteCondition.of(options), version, Terms.of(options, patience, left));
     }
 
-    /** Deletes the version that is current at the commit. Below format level 7, a repetition that cannot tell whether there was a file says that there was. */
+    /** Deletes the version that is current at the commit. */
     CompletableFuture<Boolean> delete(RegisterKey register, WriteCondition condition, VersionId version, Terms terms) {
         Manifest marker = Manifest.marker(version, WriteTime.now(loop));
         CommitRequest request =
                 new CommitRequest(register, version, marker, condition, FileChange.Origin.CALLER, true, terms);
         return quotas.noted(register, commit(request))
-                .thenApply(delete -> delete.existed().orElse(true));
+                .thenApply(delete -> delete.existed().orElseThrow());
     }
 
     /** See {@link io.keplerfs.inner.InnerBucket#restoreMarker}. */

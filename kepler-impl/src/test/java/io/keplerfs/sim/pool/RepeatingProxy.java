@@ -47,17 +47,14 @@ final class RepeatingProxy {
     }
 
     /**
-     * After a merge, the nodes of the other cluster get it too. Until its file has arrived there, only the node that has moved knows that
-     * it may have run, and only by the time in its id. A fast write asks nobody (docs/operating/failures.md#files-in-a-merge).
+     * During and after a merge, the nodes of the other cluster get it too.
      */
     CompletableFuture<?> send(Request request, boolean asRetry) {
         FilePair pair = request.pair;
         boolean hasMerged = !pool.plan.clusters().contains(pair.home);
         List<WholeNode> nodes = hasMerged ? pool.plan.nodesBeside(request.origin) : pool.plan.nodesOf(pair.home);
         if (hasMerged && pool.plan.isMerging()) {
-            nodes = request.tellsItsAge() && !request.isFast()
-                    ? nodes.stream().filter(request.origin::equals).toList()
-                    : List.of();
+            nodes = nodes.stream().filter(node -> canKnowOfMerge(node, request, asRetry)).toList();
         }
         if (nodes.isEmpty() || (hasMerged && !request.hasLedger)) {
             return failedFuture(new UnavailableException("the proxy has given up"));
@@ -83,5 +80,15 @@ final class RepeatingProxy {
                             request.id,
                             failure == null ? Request.outcomeIn(result) : CompletionFailures.unwrap(failure)));
         });
+    }
+
+    /**
+     * Until the other cluster has heard of the merge, it is a foreign one. A fast write asks no other node. And only its time tells that a
+     * request is from before the merge (docs/guarantees.md#retries).
+     */
+    private static boolean canKnowOfMerge(WholeNode node, Request request, boolean asRetry) {
+        WholeNode origin = request.origin;
+        boolean hasHeard = !request.isFast() ? node.equals(origin) || !origin.isAnnouncingMerge() : node.mergedMillis() >= origin.mergedMillis();
+        return hasHeard && request.tellsItsAge(asRetry);
     }
 }

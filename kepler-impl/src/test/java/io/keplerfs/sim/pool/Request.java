@@ -136,9 +136,10 @@ final class Request {
                                 && !options.onlyIfPresent());
     }
 
-    /** Whether its id has a time, which was not ahead. */
-    boolean tellsItsAge() {
-        return id.notBeforeMillis().orElse(Long.MAX_VALUE) <= firstSentMillis;
+    /** Whether it is judged by its time of sending, or its id has a time that was not ahead. */
+    boolean tellsItsAge(boolean asRetry) {
+        boolean isRetry = asRetry || Stream.of(arguments).anyMatch(Request::isRetry);
+        return (sentAtMillis.isPresent() && !isRetry && !isFast()) || id.notBeforeMillis().orElse(Long.MAX_VALUE) <= firstSentMillis;
     }
 
     boolean hasAnswer() {

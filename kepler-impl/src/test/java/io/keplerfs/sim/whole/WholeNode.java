@@ -491,6 +491,16 @@ public class WholeNode {
         return parts == null ? Optional.empty() : parts.views().former().latest();
     }
 
+    /** Whether it has moved, and the other cluster has yet to hear of that. */
+    public boolean isAnnouncingMerge() {
+        return parts == null || parts.views().isAnnouncingMerge();
+    }
+
+    /** The time of the last merge that it knows of, or 0. */
+    public long mergedMillis() {
+        return parts == null ? 0 : parts.views().mergedMillis();
+    }
+
     /** Whether it still brings files of its former cluster. */
     public boolean isHandingOver() {
         return parts == null || parts.views().former().isHandingOver();

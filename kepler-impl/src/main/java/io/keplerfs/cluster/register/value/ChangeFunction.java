@@ -45,9 +45,9 @@ public interface ChangeFunction {
         return List.of();
     }
 
-    /** For a write from another cluster: the ledger lacks the requests which that cluster has taken up to this time. */
-    default long missesRequestsUpToMillis() {
-        return 0;
+    /** The requests before this write that the register has never seen, as in another cluster. Its horizons rise to their times. */
+    default Ledger missedRequests() {
+        return Ledger.EMPTY;
     }
 
     /** Whether the change writes on nearly any value. An owner then saves a round trip if it does, and loses some time if not. */

@@ -233,6 +233,25 @@ public record Ledger(List<Entry> entries, long slotHorizonMillis, long otherHori
                         entries, Math.max(slotHorizonMillis, upToMillis), Math.max(otherHorizonMillis, upToMillis));
     }
 
+    /** The same ledger for a register that may have had the requests of the other one too. Each horizon rises only for its own ids. */
+    public Ledger forgetting(Ledger other) {
+        return covers(other)
+                ? this
+                : new Ledger(entries, Math.max(slotHorizonMillis, other.latestMillis(true)), Math.max(otherHorizonMillis, other.latestMillis(false)));
+    }
+
+    /** Whether the horizons keep out every request of the other ledger. */
+    public boolean covers(Ledger other) {
+        return slotHorizonMillis >= other.latestMillis(true) && otherHorizonMillis >= other.latestMillis(false);
+    }
+
+    private long latestMillis(boolean ofSlots) {
+        return entries.stream()
+                .filter(entry -> entry.hasSlot() == ofSlots)
+                .mapToLong(Entry::timeMillis)
+                .reduce(ofSlots ? slotHorizonMillis : otherHorizonMillis, Math::max);
+    }
+
     /** Whether no request up to this time counts as new. */
     public boolean covers(long upToMillis) {
         return Math.min(slotHorizonMillis, otherHorizonMillis) >= upToMillis;

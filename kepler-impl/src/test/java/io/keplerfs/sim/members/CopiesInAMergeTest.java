@@ -1,0 +1,109 @@
+package io.keplerfs.sim.members;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.keplerfs.Durability;
+import io.keplerfs.IndeterminateException;
+import io.keplerfs.PutOptions;
+import io.keplerfs.base.async.ClientRequest;
+import io.keplerfs.base.async.Patience;
+
+import io.keplerfs.sim.whole.ClustersApart;
+import io.keplerfs.sim.whole.WholeNode;
+import io.keplerfs.sim.whole.World;
+import io.keplerfs.values.VersionId;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+
+/** A request has run in the smaller cluster, and a proxy sends its copy to the larger one. */
+@Tag("long")
+@Tag("busy")
+class CopiesInAMergeTest {
+    private static final String KEY = "order";
+
+    private final ClustersApart apart = new ClustersApart(1, List.of(3, 1));
+    private final List<WholeNode> large = apart.clusters.get(0);
+    private final WholeNode small = apart.clusters.get(1).get(0);
+
+    private CompletableFuture<?> send(WholeNode node, VersionId id, Durability durability) {
+        Patience client = new Patience() {
+@Override
+public boolean isOver() {
+return false;
+}
+
+@Override
+public Optional<ClientRequest> request() {
+return Optional.of(new ClientRequest(Optional.of(id), false, OptionalLong.empty()));
+}
+};
+        PutOptions options = PutOptions.defaults().withVersion(id).withDurability(durability);
+        return client.bind(node.cluster()).bucket(World.BUCKET).putAsync(KEY, "first".getBytes(UTF_8), options);
+    }
+
+    private VersionId runAndReplace(Duration ahead) {
+        apart.put(large.get(0), "other", "of the large cluster");
+        VersionId id = VersionId.notBefore(small.clusterMillis() + ahead.toMillis(), 1);
+        apart.await(send(small, id, Durability.QUORUM));
+        for (int put = 0; put < 20; put++) {
+            apart.put(small, KEY, "later");
+        }
+        return id;
+    }
+
+    /** The moved node stops before it has handed over anything. */
+    private void mergeWithoutTheFile() {
+        apart.loop.runUntil(() -> small.formerCluster().isPresent() && small.ownership() != null && !small.isAnnouncingMerge(), Duration.ofMinutes(10));
+        small.crash();
+        assertThat(apart.read(large.get(0), KEY)).isEqualTo(ClustersApart.MISSING);
+    }
+
+    private void assertIsUnknown(CompletableFuture<?> copy) {
+        assertThat(apart.world.failureOf(copy)).containsInstanceOf(IndeterminateException.class);
+    }
+
+    @ParameterizedTest
+    @EnumSource(names = {"QUORUM", "FAST"})
+    void theCopyDoesNotRunBeforeItsFileHasArrived(Durability durability) {
+        VersionId id = runAndReplace(Duration.ZERO);
+        apart.meet();
+        mergeWithoutTheFile();
+
+        large.forEach(node -> assertIsUnknown(send(node, id, durability)));
+
+        small.start();
+        apart.awaitOne(apart.nodes);
+        assertThat(apart.read(small, KEY)).isEqualTo("later");
+        assertThat(apart.conflicts(small)).isEmpty();
+    }
+
+    @Test
+    void aNodeThatHasMissedTheMergeLearnsOfItFromTheOwners() {
+        VersionId id = runAndReplace(Duration.ZERO);
+        WholeNode absent = large.get(2);
+        apart.meet();
+        apart.world.network().cut(small.id(), absent.id());
+        mergeWithoutTheFile();
+
+        assertThat(absent.mergedMillis()).isZero();
+        assertIsUnknown(send(absent, id, Durability.QUORUM));
+    }
+
+    @Test
+    void theLedgerOfAFileKeepsOutACopyWhoseClockWasAhead() {
+        VersionId id = runAndReplace(Duration.ofHours(5));
+        apart.meet();
+        apart.awaitOne(apart.nodes);
+
+        assertIsUnknown(send(large.get(0), id, Durability.QUORUM));
+        assertThat(apart.read(small, KEY)).isEqualTo("later");
+    }
+}
