@@ -1,5 +1,6 @@
 package io.keplerfs.files;
 
+import io.keplerfs.cluster.register.level6.AcceptedWrites;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 import static java.util.concurrent.CompletableFuture.failedFuture;
 
@@ -110,13 +111,12 @@ final class SetAsideContents implements SetAsideFiles.Contents {
      * the write on an older state.
      */
     private static boolean remembers(RegisterRow replica, RegisterValue aside, RegisterValue present) {
-        return present.names(RegisterValue.writeOf(replica.value()).id()) && aside.isRememberedBy(replica);
+        return present.names(RegisterValue.writeOf(replica.value()).id()) && AcceptedWrites.remembers(replica, aside.asPastWrite());
     }
 
     /** A ledger goes further back than the ancestors. The entries must be equal, because a client may have repeated the write on an older state. */
     private static boolean isInLedger(RegisterValue aside, RegisterValue present) {
-        return aside.hasLedger()
-                && aside.ledger().find(aside.id()).filter(present.ledger()::has).isPresent();
+        return aside.ledger().find(aside.id()).filter(present.ledger()::has).isPresent();
     }
 
     /** The cluster lacks settings if a merge with the record that was set aside would change its own. */
@@ -219,7 +219,7 @@ final class SetAsideContents implements SetAsideFiles.Contents {
                     version.versioned() || !version.manifest().notes().hold().equals(Hold.NONE);
             if (stays || present.time() <= aside.time()) {
                 return completedFuture(false);
-            } else if (present.overwrittenAt() > aside.time() || isLaterFastPut()) {
+            } else if (present.isOverwrittenSince(aside) || isLaterFastPut()) {
                 return completedFuture(true);
             }
             return StoredVersion.current(present)

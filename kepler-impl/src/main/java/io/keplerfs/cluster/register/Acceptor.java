@@ -1,5 +1,6 @@
 package io.keplerfs.cluster.register;
 
+import io.keplerfs.cluster.register.level6.AcceptedWrites;
 import io.keplerfs.cluster.register.RegisterAnswer.Accepted;
 import io.keplerfs.cluster.register.RegisterAnswer.Found;
 import io.keplerfs.cluster.register.RegisterAnswer.Horizons;
@@ -54,7 +55,7 @@ public final class Acceptor {
                         row.accepted(),
                         !history.inherited(),
                         row.value(),
-                        history.remembers(write),
+                        AcceptedWrites.remembers(history, write),
                         history.forgottenUpTo(),
                         history.fence()));
     }
@@ -133,7 +134,7 @@ public final class Acceptor {
         if (ballot.compareTo(row.promised()) >= 0 && ballot.compareTo(row.accepted()) > 0) {
             byte[] voted = (value.hasLedger()
                             ? WriteHistory.of(value, false)
-                            : hiding(history.voted(value), row.value()))
+                            : hiding(AcceptedWrites.voted(history, value), row.value()))
                     .encode();
             return Step.to(
                     new RegisterRow(
@@ -179,7 +180,7 @@ public final class Acceptor {
         return row.accepted().equals(ballot)
                 || (row.accepted().compareTo(base) <= 0
                         && history.fence() <= value.fence()
-                        && (value.hasLedger() || !history.remembers(value.id())));
+                        && (value.hasLedger() || !AcceptedWrites.remembers(history, value.id())));
     }
 
     /** Refuses a write that this owner has accepted before. It promises a higher ballot, so a late accept gets an ordinary refusal. */
@@ -248,7 +249,7 @@ public final class Acceptor {
                 : known.inherited() || promisedWithout(old, row.accepted());
         RegisterValue value = RegisterValue.headOf(source.value());
         WriteHistory history = value.mayHideOthers()
-                ? known.merged(WriteHistory.decode(old.memory()), inherited)
+                ? AcceptedWrites.merged(known, WriteHistory.decode(old.memory()), inherited)
                 : WriteHistory.of(value, inherited);
         if (value.mayHideOthers() && !row.accepted().equals(old.accepted())) {
             history = hiding(history, (newer ? row : old).value());
@@ -283,7 +284,7 @@ public final class Acceptor {
 
     /** Whether the row tells that its owner has accepted the write, itself or as an ancestor. */
     public static boolean remembers(RegisterRow row, VersionId write) {
-        return WriteHistory.decode(row.memory()).remembers(write)
+        return AcceptedWrites.remembers(WriteHistory.decode(row.memory()), write)
                 || RegisterValue.headOf(row.value()).ledger().isDone(write);
     }
 

@@ -145,6 +145,6 @@ final class LedgerEntries {
         return ledger.oneForEachSlot(entry -> requests.containsKey(entry.id())
                         || of.names(entry.id())
                         || entry.timeMillis() < historyBeganMillis)
-                .trimmed(mostEntries, beganMillis, requests::containsKey);
+                .trimmed(mostEntries, beganMillis, requests::containsKey, historyBeganMillis);
     }
 }

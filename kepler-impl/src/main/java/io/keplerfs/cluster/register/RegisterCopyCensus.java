@@ -1,5 +1,6 @@
 package io.keplerfs.cluster.register;
 
+import io.keplerfs.cluster.register.level6.AcceptedWrites;
 import io.keplerfs.cluster.register.value.RegisterValue;
 import io.keplerfs.cluster.register.value.WriteHistory;
 import io.keplerfs.cluster.ring.Ring;
@@ -58,7 +59,7 @@ public record RegisterCopyCensus(
     public RegisterRow withStandIn(RegisterRow replacement, RegisterValue standIn, NodeId unique) {
         Ballot accepted = new Ballot(standIn.time(), unique);
         Ballot promised = new Ballot(standIn.time() + 1, Ballot.ZERO.node());
-        byte[] memory = WriteHistory.lost(standIn.time()).voted(standIn).encode();
+        byte[] memory = AcceptedWrites.voted(WriteHistory.lost(standIn.time()), standIn).encode();
         return Acceptor.merge(
                 newest(replacement), new RegisterRow(replacement.key(), promised, accepted, standIn.encode(), memory));
     }

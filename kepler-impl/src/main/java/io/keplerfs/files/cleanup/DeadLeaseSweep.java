@@ -83,7 +83,7 @@ public record DeadLeaseSweep(NodeContext node, HistoryReader histories, Manifest
     private CompletableFuture<Boolean> removeIfDead(RegisterKey key) {
         return node.registerReader().read(key).thenCompose(found -> {
             RegisterValue seen = found.value();
-            long silentMillis = node.loop().time().millis() - seen.latestMillis();
+            long silentMillis = node.loop().time().millis() - seen.writtenMillis();
             return seen.absent() || silentMillis < ReservedKeys.LEASE_REMOVED_AFTER.toMillis()
                     ? completedFuture(false)
                     : histories

@@ -81,7 +81,7 @@ public record ManifestVersionChunks(RegisterReader reader, ChunkReader chunks, H
         ChunkOffsets offsets = new ChunkOffsets(chunks, version.manifest(), version.pin(), GetOptions.defaults());
         // The time of the value would keep all versions of a busy key young for ever.
         long writtenMillis = version.isLoser() || version.id().equals(value.id())
-                ? value.latestMillis()
+                ? value.writtenMillis()
                 : version.manifest().written().clusterMillis();
         return new Version(
                 version.id(),

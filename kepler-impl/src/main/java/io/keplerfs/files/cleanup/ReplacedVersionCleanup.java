@@ -71,7 +71,7 @@ public record ReplacedVersionCleanup(Rpc rpc, Views views, ReplicationQueue queu
         }
         boolean dropped = after.absent() && !after.isNone();
         return dropped
-                ? Optional.of(ReleaseTask.ended(queue, old.file(), old.id(), old.manifest(), after.latestMillis()))
+                ? Optional.of(ReleaseTask.ended(queue, old.file(), old.id(), old.manifest(), after.writtenMillis()))
                 : Optional.empty();
     }
 

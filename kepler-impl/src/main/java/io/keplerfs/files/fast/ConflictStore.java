@@ -216,7 +216,7 @@ public record ConflictStore(
      */
     private CompletableFuture<?> dropIfExpired(RegisterRow row, Map<String, CompletableFuture<Boolean>> endedSpaces) {
         RegisterValue value = RegisterValue.decode(row.value());
-        long ageMillis = node.nowMillis() - value.latestMillis();
+        long ageMillis = node.nowMillis() - value.writtenMillis();
         Set<NodeId> owners = node.views().ownersOf(row.key()).owners();
         if (ageMillis < node.limits().conflictRetention().toMillis()
                 || !owners.contains(node.rpc().self())) {

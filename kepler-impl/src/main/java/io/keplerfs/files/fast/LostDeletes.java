@@ -30,7 +30,7 @@ final class LostDeletes {
 
     /** A value of format level 6 keeps no such time. It only tells whether its own write has depended on no version. */
     private static long freshAt(RegisterValue value) {
-        boolean isFresh = Manifest.isFast(value) || value.overwrittenAt() == value.time();
+        boolean isFresh = Manifest.isFast(value) || value.isOverwrite();
         return value.freshAt() == 0 && isFresh ? Manifest.writtenOf(value).clusterMillis() : value.freshAt();
     }
 

@@ -68,11 +68,11 @@ public record WriteTime(long dateMillis, long clusterMillis, boolean fast) {
     /** Reads the first format: a stamp of the hybrid clock if the write was fast, or else 0. Then the value has the time. */
     static WriteTime readStamp(WireReader in, RegisterValue value) {
         long stamp = in.int64();
-        return stamp == 0 ? ofBallot(value) : new WriteTime(stamp >>> 16, stamp >>> 16, true);
+        return stamp == 0 ? ofValue(value) : new WriteTime(stamp >>> 16, stamp >>> 16, true);
     }
 
     /** For the first formats, which have stored no other time. */
-    public static WriteTime ofBallot(RegisterValue value) {
-        return new WriteTime(value.latestMillis(), value.latestMillis(), false);
+    public static WriteTime ofValue(RegisterValue value) {
+        return new WriteTime(value.writtenMillis(), value.writtenMillis(), false);
     }
 }

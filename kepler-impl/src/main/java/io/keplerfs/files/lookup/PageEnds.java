@@ -5,7 +5,8 @@ import io.keplerfs.values.VersionId;
 import java.util.List;
 
 /**
- * Chooses the end of a page of versions that have no ordinals, as at format level 6. The caller may remove the last version before it asks for the next page,
+ * Chooses the end of a page whose last version has no ordinal of its own. That happens at every format level, because versions can share
+ * one. The caller may remove the last version before it asks for the next page,
  * which then begins at the first lower id. Writes that overlap are not in the order of their ids. So a page ends a little earlier if the
  * next version has a higher id.
  */

@@ -180,7 +180,7 @@ public record PartUploadRecord(
                         Optional.empty(),
                         Optional.empty()),
                 in.optional(Attempt::read),
-                WriteTime.ofBallot(value),
+                WriteTime.ofValue(value),
                 true,
                 Notes.NONE);
         return Optional.of(in.remaining() == 0 ? first : first.readMore(in));

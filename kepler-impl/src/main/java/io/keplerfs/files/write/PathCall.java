@@ -159,7 +159,7 @@ final class PathCall {
         if (file.isEmpty()) {
             return decline("it is no file");
         }
-        boolean isOlder = current.latestMillis() < beganMillis - CLOCK_MARGIN.toMillis();
+        boolean isOlder = current.writtenMillis() < beganMillis - CLOCK_MARGIN.toMillis();
         return (isOlder ? wasKept : isDirectoryKept())
                 .thenCompose(isKept -> isKept ? requireSettled(file.get()) : decline("its directory has no marker"));
     }

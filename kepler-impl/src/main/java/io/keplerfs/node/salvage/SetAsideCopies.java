@@ -98,7 +98,7 @@ final class SetAsideCopies {
         // A blind put in between would have replaced that data anyway, unless the file has versions.
         boolean mayBeUnseen = SalvagedVersionReader.isFile(aside.key())
                 && !now.get().descendsFrom(then.get().id())
-                && (now.get().overwrittenAt() <= then.get().time()
+                && (!now.get().isOverwrittenSince(then.get())
                         || aside.version()
                                 .filter(SalvagedVersionReader::keepsVersions)
                                 .isPresent());

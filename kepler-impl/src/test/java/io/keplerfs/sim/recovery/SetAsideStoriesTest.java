@@ -368,7 +368,21 @@ class SetAsideStoriesTest {
     }
 
     @Test
-    void theLogOfTheNodeNamesWhatTheClusterMayLack() {
+void anOldFileIsNotReportedAfterManyConditionalWrites() {
+ String etag = world.await(files(survivor).putAsync("counter", new byte[] {0})).etag();
+ world.skip(Duration.ofDays(2));
+ leaveSurvivorBehind();
+ force();
+ for (byte count = 1; count <= 100; count++) {
+   etag = world.await(files(survivor).putAsync("counter", new byte[] {count}, PutOptions.ifMatch(etag))).etag();
+ }
+ comeBack();
+
+ assertThat(obstacleAfterAWhile()).isEmpty();
+}
+
+@Test
+void theLogOfTheNodeNamesWhatTheClusterMayLack() {
         leaveSurvivorBehind();
         world.put(lost.get(0), "a missed file", "content");
         world.await(lost.get(0).cluster().createBucketAsync("missed"));

@@ -67,7 +67,7 @@ public final class OlderWrites {
         }
         register.fingerprint = fingerprintOf(after);
         List<PastWrite> line = value.ancestors();
-        if (!line.isEmpty() && !earlier.remembers(line.get(line.size() - 1).id())) {
+        if (!line.isEmpty() && !AcceptedWrites.remembers(earlier,line.get(line.size() - 1).id())) {
             // This owner has missed more writes than the value names.
             register.forgottenUpTo = Math.max(register.forgottenUpTo, value.forgottenUpTo());
         }
@@ -97,7 +97,7 @@ public final class OlderWrites {
 
     /** Whether this owner has accepted the write, itself or as an ancestor, as far as its row and its memory tell. */
     public boolean remembers(RegisterRow row, VersionId write) {
-        return WriteHistory.decode(row.memory()).remembers(write) || hasDropped(row.key(), write);
+        return AcceptedWrites.remembers(WriteHistory.decode(row.memory()), write) || hasDropped(row.key(), write);
     }
 
     /**

@@ -102,7 +102,7 @@ public final class SpentIds {
         long upMillis = Duration.ofNanos(loop.nanoTime() - startedNanos).toMillis();
         boolean mayBeMissed = ageMillis > Math.min(WriteRequest.NEW.toMillis(), upMillis);
         boolean isLate = !isRetry && ageMillis > WriteRequest.NEW.toMillis();
-        return ids.contains(id) || isLate || (mayBeMissed && current.latestMillis() > madeMillis);
+        return ids.contains(id) || isLate || (mayBeMissed && current.writtenMillis() > madeMillis);
     }
 
     private synchronized void remember(VersionId id) {

@@ -5,8 +5,8 @@
  * <pre>
  * memory         remembers                       where                  without it
  * RegisterValue  16 ancestors                    in each value          no retry finds a write that was replaced
- * WriteHistory   64 accepted writes              on each owner's disk   a plain put erases all evidence
- * OlderWrites    what WriteHistory has dropped   in each owner's heap   a late request happens again, or ends in doubt
+ * AcceptedWrites 64 accepted writes              on each owner's disk   a plain put erases all evidence
+ * OlderWrites    what that list has dropped      in each owner's heap   a late request happens again, or ends in doubt
  * SpentIds       the ends of changes of paths    in each node's heap    the copy of a declined request changes a later file
  * </pre>
  *
@@ -28,6 +28,9 @@
  * <p>A request that claims to be a first attempt may be a copy. It counts as a retry if an owner remembers it, or if it is over a second
  * old. An owner refuses an accept without a prepare for a write that it remembers. A write uses a cached promise only if its condition
  * names one version, or if the ancestors rule it out.
+ *
+ * <p>Where the promises leave a doubt about a fast write, or an embedded append has an old id, the node asks the owners for their {@code
+ * Recollection}. A repeated delete is indeterminate unless {@code DeleteFindings} can tell whether it has found a file.
  *
  * <p>A declined change of a path leaves no trace in its file, so its node tells the id to all others. A node may miss that message. So a
  * request that is older than a second, or than the node's start, changes only a value that is older than its id.

@@ -198,8 +198,14 @@ public record Ledger(List<Entry> entries, long slotHorizonMillis, long otherHori
      * @param stays the ids of the requests that are being committed
      */
     public Ledger trimmed(int mostEntries, long nowMillis, Predicate<VersionId> stays) {
-        long oldestMillis = nowMillis - ClientRequest.REPEATED_WITHIN.toMillis();
-        if (entries.size() <= mostEntries && entries.stream().allMatch(entry -> entry.timeMillis >= oldestMillis)) {
+        return trimmed(mostEntries, nowMillis, stays, 0);
+    }
+
+    /** @param agelessBeforeMillis entries from before this time are dropped only for the limit */
+    public Ledger trimmed(int mostEntries, long nowMillis, Predicate<VersionId> stays, long agelessBeforeMillis) {
+long oldestMillis = nowMillis - ClientRequest.REPEATED_WITHIN.toMillis();
+Predicate<Entry> lasts = entry -> entry.timeMillis >= oldestMillis || entry.timeMillis < agelessBeforeMillis;
+if (entries.size() <= mostEntries && entries.stream().allMatch(lasts)) {
             return this;
         }
         List<Entry> latestFirst = new ArrayList<>(entries);
@@ -213,7 +219,7 @@ public record Ledger(List<Entry> entries, long slotHorizonMillis, long otherHori
         for (Entry entry : latestFirst) {
             boolean hasSlot = entry.hasSlot();
             boolean fits = (hasSlot ? slots : kept.size() - slots) < mostEntries;
-            if ((fits && entry.timeMillis >= oldestMillis) || stays.test(entry.id)) {
+            if ((fits && lasts.test(entry)) || stays.test(entry.id)) {
                 kept.add(entry);
                 slots += hasSlot ? 1 : 0;
             } else if (hasSlot) {

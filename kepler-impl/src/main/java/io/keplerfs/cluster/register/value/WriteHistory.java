@@ -23,8 +23,7 @@ import java.util.List;
  * marks       list of (uuid id, long time), latest first
  * </pre>
  *
- * <p>No bytes stand for {@link #EMPTY}. The latest {@value #CAPACITY} writes are kept. The order of learning does not
- * matter, so owners that know the same writes have equal bytes.
+ * <p>No bytes stand for {@link #EMPTY}. Only {@code level6.AcceptedWrites} adds to the list.
  *
  * @param writes latest first
  * @param forgottenUpTo a write of this time or before may have been forgotten, 0 if none was
@@ -37,17 +36,13 @@ import java.util.List;
  */
 public record WriteHistory(
         List<PastWrite> writes, long forgottenUpTo, boolean inherited, long fence, long hiddenUpToMillis) {
-    static final WriteHistory EMPTY = new WriteHistory(List.of(), 0, false, 0);
-    /** Takes at most 1.5 KB per register. A retry is in doubt only after this many later writes of the same key. */
-    static final int CAPACITY = 64;
+    public static final WriteHistory EMPTY = new WriteHistory(List.of(), 0, false, 0);
 
     private static final int FORMAT = 1;
     private static final int INHERITED = 1;
     private static final int FENCED = 2;
     private static final int HIDES = 4;
     private static final byte[] NO_BYTES = new byte[0];
-    private static final Comparator<PastWrite> LATEST_FIRST =
-            Comparator.comparingLong(PastWrite::time).reversed().thenComparing(PastWrite::id);
 
     public WriteHistory {
         writes = List.copyOf(writes);
@@ -77,66 +72,6 @@ public record WriteHistory(
     /** The history of an owner that has lost it. Any write with a ballot up to this time may have been accepted. */
     public static WriteHistory lost(long ballotTime) {
         return new WriteHistory(List.of(), ballotTime + PastWrite.MOST_AHEAD, false, 0);
-    }
-
-    /** Whether the write is among those that are remembered. */
-    public boolean remembers(VersionId id) {
-        for (PastWrite write : writes) {
-            if (write.id().equals(id)) {
-                return true;
-            }
-        }
-        return false;
-    }
-
-    /** Returns this history after the owner has accepted the value: with its write and its ancestors. */
-    public WriteHistory voted(RegisterValue value) {
-        List<PastWrite> learned = new ArrayList<>(value.ancestors());
-        if (!value.isNone()) {
-            learned.add(value.asPastWrite());
-        }
-        return with(learned, Math.max(forgottenUpTo, value.forgottenUpTo()), false, Math.max(fence, value.fence()));
-    }
-
-    /**
-     * Returns the union of both histories.
-     *
-     * @param nowInherited whether the accepted value is inherited after the merge
-     */
-    public WriteHistory merged(WriteHistory other, boolean nowInherited) {
-        long forgotten = Math.max(forgottenUpTo, other.forgottenUpTo);
-        return with(other.writes, forgotten, nowInherited, Math.max(fence, other.fence))
-                .hiding(other.hiddenUpToMillis);
-    }
-
-    /** Adds these writes, and forgets the oldest ones that do not fit. */
-    private WriteHistory with(List<PastWrite> learned, long forgottenUpTo, boolean inherited, long fence) {
-        List<PastWrite> all = new ArrayList<>(writes);
-        learned.forEach(write -> learn(all, write));
-        long forgotten = forgottenUpTo;
-        while (all.size() > CAPACITY) {
-            forgotten = Math.max(forgotten, all.remove(all.size() - 1).latestTime());
-        }
-        return new WriteHistory(all, forgotten, inherited, fence, hiddenUpToMillis);
-    }
-
-    /** Keeps the list in order, with the latest time of each id. Most ancestors of a value are known already. */
-    private static void learn(List<PastWrite> known, PastWrite write) {
-        int found = Collections.binarySearch(known, write, LATEST_FIRST);
-        if (found >= 0) {
-            return;
-        }
-        int place = -found - 1;
-        for (int at = 0; at < known.size(); at++) {
-            if (known.get(at).id().equals(write.id())) {
-                if (at < place) {
-                    return;
-                }
-                known.remove(at);
-                break;
-            }
-        }
-        known.add(place, write);
     }
 
     public byte[] encode() {

@@ -198,7 +198,7 @@ final class LostRegisterIndex {
                 : new ChangeFunction.Keep();
         return registers
                 .read(entry.lost(), TIMEOUT)
-                .thenCompose(found -> isStillLost(entry, found.value(), value.latestMillis())
+                .thenCompose(found -> isStillLost(entry, found.value(), value.writtenMillis())
                         ? completedFuture(false)
                         : change(entry.key(), remove).thenApply(removed -> removed && reported.remove(entry.lost())))
                 .exceptionally(unreadable -> false);

@@ -44,7 +44,7 @@ class OlderWritesTest {
     private void accept(int count) {
         for (int i = 0; i < count; i++) {
             miss(1);
-            RegisterRow next = rowWith(WriteHistory.decode(row.memory()).voted(value));
+            RegisterRow next = rowWith(AcceptedWrites.voted(WriteHistory.decode(row.memory()), value));
             memory.accepted(row, next, value);
             row = next;
         }
@@ -84,7 +84,7 @@ class OlderWritesTest {
     @Test
     void aRowThatWasChangedWithoutAnAcceptIsNotCovered() {
         accept(100);
-        row = rowWith(WriteHistory.decode(row.memory()).merged(WriteHistory.lost(1), false));
+        row = rowWith(AcceptedWrites.merged(WriteHistory.decode(row.memory()),WriteHistory.lost(1), false));
 
         assertThat(memory.mayHaveAccepted(row, neverSent(10))).isTrue();
     }

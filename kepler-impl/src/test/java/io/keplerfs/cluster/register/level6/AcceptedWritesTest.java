@@ -1,5 +1,8 @@
-package io.keplerfs.cluster.register.value;
+package io.keplerfs.cluster.register.level6;
 
+import io.keplerfs.cluster.register.value.ChangeFunction;
+import io.keplerfs.cluster.register.value.RegisterValue;
+import io.keplerfs.cluster.register.value.WriteHistory;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -8,7 +11,7 @@ import io.keplerfs.values.VersionId;
 import java.util.UUID;
 import org.junit.jupiter.api.Test;
 
-class WriteHistoryTest {
+class AcceptedWritesTest {
     private static final ChangeFunction.Write WRITE = new ChangeFunction.Write(new byte[0], false);
 
     private static VersionId id(int number) {
@@ -22,7 +25,7 @@ class WriteHistoryTest {
     private static WriteHistory upTo(int last) {
         WriteHistory history = WriteHistory.EMPTY;
         for (int i = 1; i <= last; i++) {
-            history = history.voted(value(i));
+            history = AcceptedWrites.voted(history, value(i));
         }
         return history;
     }
@@ -30,20 +33,20 @@ class WriteHistoryTest {
     @Test
     void itRemembersAWriteAndItsAncestors() {
         WriteHistory history =
-                WriteHistory.EMPTY.voted(value(1).successor(id(2), 2, WRITE).successor(id(3), 3, WRITE));
+                AcceptedWrites.voted(WriteHistory.EMPTY, value(1).successor(id(2), 2, WRITE).successor(id(3), 3, WRITE));
 
-        assertThat(history.remembers(id(1))).isTrue();
-        assertThat(history.remembers(id(3))).isTrue();
-        assertThat(history.remembers(id(4))).isFalse();
+        assertThat(AcceptedWrites.remembers(history, id(1))).isTrue();
+        assertThat(AcceptedWrites.remembers(history, id(3))).isTrue();
+        assertThat(AcceptedWrites.remembers(history, id(4))).isFalse();
         assertThat(history.forgottenUpTo()).isZero();
     }
 
     @Test
     void theOldestWritesAreForgottenFirstAndThatIsRecorded() {
-        WriteHistory history = upTo(WriteHistory.CAPACITY + 3);
+        WriteHistory history = upTo(AcceptedWrites.CAPACITY + 3);
 
-        assertThat(history.remembers(id(3))).isFalse();
-        assertThat(history.remembers(id(4))).isTrue();
+        assertThat(AcceptedWrites.remembers(history, id(3))).isFalse();
+        assertThat(AcceptedWrites.remembers(history, id(4))).isTrue();
         assertThat(history.forgottenUpTo()).isEqualTo(3);
     }
 
@@ -56,7 +59,7 @@ class WriteHistoryTest {
 
         assertThat(value.ancestors()).hasSize(RegisterValue.MAX_ANCESTORS);
         assertThat(value.forgottenUpTo()).isEqualTo(2);
-        assertThat(WriteHistory.EMPTY.voted(value).forgottenUpTo()).isEqualTo(2);
+        assertThat(AcceptedWrites.voted(WriteHistory.EMPTY, value).forgottenUpTo()).isEqualTo(2);
     }
 
     @Test
@@ -64,17 +67,17 @@ class WriteHistoryTest {
         WriteHistory forward = upTo(20);
         WriteHistory backward = WriteHistory.EMPTY;
         for (int i = 20; i > 0; i--) {
-            backward = backward.voted(value(i));
+            backward = AcceptedWrites.voted(backward, value(i));
         }
 
         assertThat(backward.encode()).isEqualTo(forward.encode());
-        assertThat(upTo(10).merged(upTo(20), false).encode()).isEqualTo(forward.encode());
-        assertThat(upTo(200).merged(upTo(100), false)).isEqualTo(upTo(200));
+        assertThat(AcceptedWrites.merged(upTo(10), upTo(20), false).encode()).isEqualTo(forward.encode());
+        assertThat(AcceptedWrites.merged(upTo(200), upTo(100), false)).isEqualTo(upTo(200));
     }
 
     @Test
     void theBytesSurviveAndStrangeOnesAreRefused() {
-        WriteHistory history = upTo(100).merged(WriteHistory.EMPTY, true);
+        WriteHistory history = AcceptedWrites.merged(upTo(100), WriteHistory.EMPTY, true);
 
         assertThat(WriteHistory.decode(history.encode())).isEqualTo(history);
         assertThat(WriteHistory.decode(new byte[0])).isEqualTo(WriteHistory.EMPTY);
@@ -87,10 +90,10 @@ class WriteHistoryTest {
     @Test
     void aWriteCountsOnceWithItsLatestTime() {
         RegisterValue late = RegisterValue.first(id(2), 9, WRITE);
-        WriteHistory history = upTo(3).voted(late);
+        WriteHistory history = AcceptedWrites.voted(upTo(3), late);
 
         assertThat(history.writes())
                 .containsExactly(late.asPastWrite(), value(3).asPastWrite(), value(1).asPastWrite());
-        assertThat(history.voted(value(2))).isEqualTo(history);
+        assertThat(AcceptedWrites.voted(history, value(2))).isEqualTo(history);
     }
 }
