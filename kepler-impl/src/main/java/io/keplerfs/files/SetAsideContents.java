@@ -1,6 +1,5 @@
 package io.keplerfs.files;
 
-import io.keplerfs.cluster.register.level6.AcceptedWrites;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 import static java.util.concurrent.CompletableFuture.failedFuture;
 
@@ -13,6 +12,7 @@ import io.keplerfs.base.async.Futures;
 import io.keplerfs.base.async.Loop;
 import io.keplerfs.base.wire.BucketNames;
 import io.keplerfs.base.wire.MalformedMessageException;
+import io.keplerfs.cluster.register.level6.AcceptedWrites;
 import io.keplerfs.cluster.register.value.RegisterValue;
 import io.keplerfs.cluster.replication.ChunkRef;
 import io.keplerfs.cluster.view.SetAsideFiles;
@@ -111,7 +111,8 @@ final class SetAsideContents implements SetAsideFiles.Contents {
      * the write on an older state.
      */
     private static boolean remembers(RegisterRow replica, RegisterValue aside, RegisterValue present) {
-        return present.names(RegisterValue.writeOf(replica.value()).id()) && AcceptedWrites.remembers(replica, aside.asPastWrite());
+        return present.names(RegisterValue.writeOf(replica.value()).id())
+                && AcceptedWrites.remembers(replica, aside.asPastWrite());
     }
 
     /** A ledger goes further back than the ancestors. The entries must be equal, because a client may have repeated the write on an older state. */

@@ -113,13 +113,13 @@ class RepeatedFastWritesTest {
         "true, 0, ON_TIME, 5000"
     })
     void aRepetitionLeavesWhatWasWrittenSince(boolean deletes, int appends, Id kind, int millis) {
-for (VirtualCluster each : List.of(new VirtualCluster(NODES), new VirtualCluster(NODES, FormatLevel.SIX))) {
-cluster = each;
-repeatThroughEachNode(deletes, appends, kind, millis);
-}
-}
+        for (VirtualCluster each : List.of(new VirtualCluster(NODES), new VirtualCluster(NODES, FormatLevel.SIX))) {
+            cluster = each;
+            repeatThroughEachNode(deletes, appends, kind, millis);
+        }
+    }
 
-private void repeatThroughEachNode(boolean deletes, int appends, Id kind, int millis) {
+    private void repeatThroughEachNode(boolean deletes, int appends, Id kind, int millis) {
         VersionId id = newId(kind);
         writeFast(1, id, deletes);
         pass(30);
@@ -204,9 +204,9 @@ private void repeatThroughEachNode(boolean deletes, int appends, Id kind, int mi
     }
 
     @ParameterizedTest
-@EnumSource(names = {"SIX", "SEVEN"})
-void aFirstAttemptThatIsOnlyLateReplacesABusyFile(FormatLevel level) {
-cluster = new VirtualCluster(NODES, level);
+    @EnumSource(names = {"SIX", "SEVEN"})
+    void aFirstAttemptThatIsOnlyLateReplacesABusyFile(FormatLevel level) {
+        cluster = new VirtualCluster(NODES, level);
         VersionId id = newId(Id.TIMELESS);
         append(70);
         pass(5);

@@ -1,7 +1,5 @@
 package io.keplerfs.files;
 
-import io.keplerfs.cluster.register.value.Ledger;
-import java.util.stream.Stream;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -19,6 +17,7 @@ import io.keplerfs.base.async.ClientRequest;
 import io.keplerfs.base.async.Patience;
 import io.keplerfs.base.wire.FormatLevel;
 import io.keplerfs.base.wire.PushedStream;
+import io.keplerfs.cluster.register.value.Ledger;
 import io.keplerfs.cluster.rpc.MessageKind;
 import io.keplerfs.sim.SimNetwork.Courier;
 import io.keplerfs.values.NodeId;
@@ -34,6 +33,7 @@ import java.util.OptionalLong;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -52,15 +52,15 @@ class RepeatedRequestsTest {
     private int ids;
 
     FormatLevel level() {
- return FormatLevel.NEWEST;
-}
+        return FormatLevel.NEWEST;
+    }
 
-/** A cluster that founds itself has the newest level. */
-private VirtualCluster withJobs() {
- return level() == FormatLevel.NEWEST ? new VirtualCluster(3) : cluster;
-}
+    /** A cluster that founds itself has the newest level. */
+    private VirtualCluster withJobs() {
+        return level() == FormatLevel.NEWEST ? new VirtualCluster(3) : cluster;
+    }
 
-private VersionId newId() {
+    private VersionId newId() {
         cluster.pass(Duration.ofMillis(5));
         return VersionId.notBefore(cluster.node(1).process.time().millis(), ++ids);
     }
@@ -147,7 +147,7 @@ private VersionId newId() {
     @ParameterizedTest
     @CsvSource({"1, 0, 1", "1, 1, 100", "1, 10, 100", "2, 1, 1"})
     void theRepetitionOfAnAppendReportsTheFirstAttempt(int node, int between, int words) {
- cluster = withJobs();
+        cluster = withJobs();
         put("start;");
         PutOptions options = firstAttempt();
         String line = "paid;".repeat(words);
@@ -405,7 +405,7 @@ private VersionId newId() {
     @ParameterizedTest
     @CsvSource({"1", "3"})
     void aRepeatedPutLeavesALaterOneAlthoughAnOwnerHasMissedBoth(int node) {
- cluster = withJobs();
+        cluster = withJobs();
         NodeId third = cluster.node(3).id();
         put("start;");
         content();
@@ -597,7 +597,8 @@ private VersionId newId() {
         cluster.delete(1, KEY);
         VersionId id = newId();
         DeleteOptions first = DeleteOptions.defaults().withVersion(id);
-        assertThat(cluster.await(cluster.node(1).bucket().deleteAsync(KEY, first))).isFalse();
+        assertThat(cluster.await(cluster.node(1).bucket().deleteAsync(KEY, first)))
+                .isFalse();
 
         for (DeleteOptions options : List.of(first, DeleteOptions.defaults().retryOf(id))) {
             CompletableFuture<Boolean> again = cluster.node(2).bucket().deleteAsync(KEY, options);
@@ -622,7 +623,9 @@ private VersionId newId() {
 
     @Test
     void aLongBacklogOfAQueueIsAppended() {
-        List<PutOptions> backlog = Stream.generate(this::firstAttempt).limit(2 * Ledger.MOST_ENTRIES).toList();
+        List<PutOptions> backlog = Stream.generate(this::firstAttempt)
+                .limit(2 * Ledger.MOST_ENTRIES)
+                .toList();
         cluster.pass(Duration.ofMinutes(5));
 
         backlog.forEach(options -> cluster.await(append(1, ".", options)));

@@ -42,6 +42,8 @@ class LedgerScenarioTest {
         FIRST_VALUES_HIDE_OTHERS,
         OWN_PROMISE_TRUSTS_A_FIRST_VALUE,
         MERGE_FORGETS_A_HIDDEN_VALUE,
+        OVERTAKEN_FIRST_VALUE_WINS,
+        MERGE_KEEPS_AN_OVERTAKEN_VALUE,
         REFUSALS_ARE_NOT_STORED,
         HORIZON_OF_COMMIT_TIMES,
         A_SLOT_FORGETS_ITS_TIME,
@@ -96,6 +98,15 @@ class LedgerScenarioTest {
                 loseAllTo(2);
                 moveToFourthNode();
             }
+            case OVERTAKEN_FIRST_VALUE_WINS -> {
+                overtakeAtThirdOwner(request);
+                loseAllTo(1);
+            }
+            case MERGE_KEEPS_AN_OVERTAKEN_VALUE -> {
+                overtakeAtThirdOwner(request);
+                loseAllTo(2);
+                moveToFourthNode();
+            }
             case REFUSALS_ARE_NOT_STORED -> {
                 cluster.put(4, 1);
                 assertThat(send(5, request, CREATE)).isInstanceOf(ChangeResult.Refused.class);
@@ -139,6 +150,20 @@ class LedgerScenarioTest {
                 .isInstanceOf(ChangeResult.Indeterminate.class);
         cluster.network.courier((from, to, kind) -> 0);
         assertThat(stored(3).isFirstValue()).isTrue();
+    }
+
+    /** Only owner 3 has the first attempt, from a node whose time is ahead. Its retry and a later put have lower ballots at the others. */
+    private void overtakeAtThirdOwner(VersionId request) {
+        cluster.node(4).process().time().advanceTo(nowMillis() + 800);
+        cluster.network.courier((from, to, kind) -> kind == MessageKind.ACCEPT && to.equals(id(3)) ? 0 : Courier.LOST);
+        assertThat(cluster.await(cluster.at(4).change(KEY, request, false, PUT, false, SHORT)))
+                .isInstanceOf(ChangeResult.Indeterminate.class);
+        loseAllTo(3);
+        assertThat(cluster.await(cluster.at(5).change(KEY, request, true, PUT, false, SHORT)))
+                .isInstanceOf(ChangeResult.Done.class);
+        assertThat(cluster.put(5, 1)).isInstanceOf(ChangeResult.Done.class);
+        assertThat(stored(3).isFirstValue()).isTrue();
+        assertThat(stored(3).time()).isGreaterThan(stored(1).time());
     }
 
     private void moveToFourthNode() {

@@ -104,7 +104,9 @@ class ManyWritersScenarioTest {
     }
 
     private static VersionId baseOfAWriteThroughAnOwnerThatIsBehind() {
-        SimCluster cluster = SimCluster.atLevelSix();
+        SimCluster cluster = new SimCluster();
+        // A first value as the base would meet a stricter rule.
+        cluster.put(5, 9);
         cluster.put(5, 1);
         cluster.network.courier((from, to, kind) -> to.equals(id(1)) ? Courier.LOST : 0);
         cluster.put(5, 2);

@@ -114,7 +114,11 @@ final class RegisterSimulation {
     }
 
     RegisterSimulation(long seed, boolean moves, Level level) {
-        this(seed, moves, PlantedBugs.NONE, false, false, level);
+        this(seed, moves, PlantedBugs.NONE, level);
+    }
+
+    RegisterSimulation(long seed, boolean moves, PlantedBugs bugs, Level level) {
+        this(seed, moves, bugs, false, false, level);
     }
 
     /**

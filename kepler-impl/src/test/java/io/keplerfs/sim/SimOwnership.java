@@ -232,8 +232,8 @@ final class SimOwnership implements OwnerLookup, OwnershipStageGate {
         return script.bugs().has(TransferBug.GATE_NOT_IN_TRANSACTION) ? known : entered(transaction);
     }
 
- @Override
- public long mergedMillis() {
- return 0;
- }
+    @Override
+    public long mergedMillis() {
+        return 0;
+    }
 }

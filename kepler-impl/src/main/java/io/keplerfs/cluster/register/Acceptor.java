@@ -1,11 +1,11 @@
 package io.keplerfs.cluster.register;
 
-import io.keplerfs.cluster.register.level6.AcceptedWrites;
 import io.keplerfs.cluster.register.RegisterAnswer.Accepted;
 import io.keplerfs.cluster.register.RegisterAnswer.Found;
 import io.keplerfs.cluster.register.RegisterAnswer.Horizons;
 import io.keplerfs.cluster.register.RegisterAnswer.Promised;
 import io.keplerfs.cluster.register.RegisterAnswer.Refused;
+import io.keplerfs.cluster.register.level6.AcceptedWrites;
 import io.keplerfs.cluster.register.value.Delta;
 import io.keplerfs.cluster.register.value.Ledger;
 import io.keplerfs.cluster.register.value.RegisterValue;

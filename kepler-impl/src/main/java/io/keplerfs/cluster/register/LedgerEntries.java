@@ -49,7 +49,7 @@ final class LedgerEntries {
 
     /** The owners may know of a merge that this node has missed. */
     void noteMerge(long millis) {
- mergedMillis = Math.max(mergedMillis, millis);
+        mergedMillis = Math.max(mergedMillis, millis);
     }
 
     /** Whether a request is so old that it may be from before such a merge. It then needs the promises of a majority. */

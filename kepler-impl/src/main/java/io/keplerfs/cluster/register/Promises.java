@@ -139,7 +139,10 @@ record Promises(OwnerSets owners, Map<NodeId, Promised> answers) {
 
     /** The latest merge of clusters that one of the owners knows of. */
     long mergedMillis() {
-        return answers.values().stream().mapToLong(promise -> promise.horizons().mergedMillis()).max().orElse(0);
+        return answers.values().stream()
+                .mapToLong(promise -> promise.horizons().mergedMillis())
+                .max()
+                .orElse(0);
     }
 
     /** Whether a majority has accepted the current value, which is then chosen. */

@@ -59,7 +59,8 @@ public record RegisterCopyCensus(
     public RegisterRow withStandIn(RegisterRow replacement, RegisterValue standIn, NodeId unique) {
         Ballot accepted = new Ballot(standIn.time(), unique);
         Ballot promised = new Ballot(standIn.time() + 1, Ballot.ZERO.node());
-        byte[] memory = AcceptedWrites.voted(WriteHistory.lost(standIn.time()), standIn).encode();
+        byte[] memory =
+                AcceptedWrites.voted(WriteHistory.lost(standIn.time()), standIn).encode();
         return Acceptor.merge(
                 newest(replacement), new RegisterRow(replacement.key(), promised, accepted, standIn.encode(), memory));
     }

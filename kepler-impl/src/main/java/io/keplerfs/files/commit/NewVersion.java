@@ -1,9 +1,9 @@
 package io.keplerfs.files.commit;
 
-import io.keplerfs.cluster.register.level6.DeleteFindings;
 import io.keplerfs.BucketSettings.Versioning;
 import io.keplerfs.KeplerException;
 import io.keplerfs.base.async.Loop;
+import io.keplerfs.cluster.register.level6.DeleteFindings;
 import io.keplerfs.cluster.register.value.ChangeResult;
 import io.keplerfs.cluster.register.value.RegisterValue;
 import io.keplerfs.cluster.register.value.SpaceUse;
@@ -43,7 +43,7 @@ final class NewVersion implements HistoryEdit {
 
     private final DeleteFindings withoutLedger = new DeleteFindings();
 
-NewVersion(BucketCatalog buckets, HistoryWriter writer, CommitRequest request) {
+    NewVersion(BucketCatalog buckets, HistoryWriter writer, CommitRequest request) {
         this.buckets = buckets;
         this.loop = writer.loop;
         this.excusedUntilNanos = loop.nanoTime();
@@ -166,10 +166,10 @@ NewVersion(BucketCatalog buckets, HistoryWriter writer, CommitRequest request) {
         boolean versioned = next.find(id).filter(StoredVersion::versioned).isPresent();
         outcome = Optional.of(FileOutcome.of(manifest, state.file().isPresent(), versioned))
                 .filter(found -> history.find(id).isEmpty() && !current.names(id));
-if (isDelete() && !current.hasLedger()) {
-  outcome.ifPresent(found -> withoutLedger.attempted(current, found.existed()));
-}
-return next;
+        if (isDelete() && !current.hasLedger()) {
+            outcome.ifPresent(found -> withoutLedger.attempted(current, found.existed()));
+        }
+        return next;
     }
 
     @Override
@@ -214,17 +214,23 @@ return next;
         boolean versioned = found.map(FileOutcome::versioned)
                 .or(() -> History.of(done.value()).find(id).map(StoredVersion::versioned))
                 .orElseGet(this::isOn);
-        return new CommitOutcome.Committed(done, versioned, isDelete() ? existed(done, triedElsewhere) : Optional.empty());
-}
+        return new CommitOutcome.Committed(
+                done, versioned, isDelete() ? existed(done, triedElsewhere) : Optional.empty());
+    }
 
-private Optional<Boolean> existed(ChangeResult.Done done, boolean triedElsewhere) {
-  RegisterValue value = done.value();
-  if (value.hasLedger()) {
-    return FileOutcome.in(done, id).map(FileOutcome::existed);
-  }
-  return withoutLedger.existed(id, value, triedElsewhere, base -> History.of(value).find(base).map(kept -> !kept.isMarker()))
-     .or(() -> Optional.of(true).filter(file -> hasEtag()));
-}
+    private Optional<Boolean> existed(ChangeResult.Done done, boolean triedElsewhere) {
+        RegisterValue value = done.value();
+        if (value.hasLedger()) {
+            return FileOutcome.in(done, id).map(FileOutcome::existed);
+        }
+        return withoutLedger
+                .existed(
+                        id,
+                        value,
+                        triedElsewhere,
+                        base -> History.of(value).find(base).map(kept -> !kept.isMarker()))
+                .or(() -> Optional.of(true).filter(file -> hasEtag()));
+    }
 
     /** Whether {@link #committed} only guesses that a put was stored as a version that stays. */
     boolean isGuess(CommitOutcome.Committed committed) {

@@ -1,7 +1,7 @@
 package io.keplerfs.files.fast;
 
-import io.keplerfs.cluster.register.value.Ledger;
 import io.keplerfs.cluster.register.value.ChangeFunction;
+import io.keplerfs.cluster.register.value.Ledger;
 import io.keplerfs.cluster.register.value.RegisterValue;
 import io.keplerfs.values.VersionId;
 import java.util.List;
@@ -32,11 +32,11 @@ final class DeliveryChange implements ChangeFunction {
     }
 
     /** The same delivery with another decision. */
-DeliveryChange with(ChangeFunction other) {
- return new DeliveryChange(written, mergedMillis, other, isNew);
-}
+    DeliveryChange with(ChangeFunction other) {
+        return new DeliveryChange(written, mergedMillis, other, isNew);
+    }
 
-/** For a write that is no repetition, and so replaces what its writer knew. */
+    /** For a write that is no repetition, and so replaces what its writer knew. */
     DeliveryChange asNew(ChangeFunction other) {
         return new DeliveryChange(written, mergedMillis, other, true);
     }
@@ -70,11 +70,13 @@ DeliveryChange with(ChangeFunction other) {
 
     @Override
     public Ledger missedRequests() {
- return mergedMillis.isPresent() ? requestsOf(written, mergedMillis.getAsLong()) : Ledger.EMPTY.forgetting(unnamedUpToMillis);
+        return mergedMillis.isPresent()
+                ? requestsOf(written, mergedMillis.getAsLong())
+                : Ledger.EMPTY.forgetting(unnamedUpToMillis);
     }
 
     /** The clock of a client of the former cluster may have been ahead of the merge. */
     static Ledger requestsOf(RegisterValue former, long mergedMillis) {
- return (former.hasLedger() ? former.ledger() : Ledger.EMPTY).forgetting(mergedMillis);
+        return (former.hasLedger() ? former.ledger() : Ledger.EMPTY).forgetting(mergedMillis);
     }
 }

@@ -1,6 +1,5 @@
 package io.keplerfs.files.fast;
 
-import io.keplerfs.cluster.register.value.Ledger;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 import static java.util.concurrent.CompletableFuture.failedFuture;
 
@@ -12,6 +11,7 @@ import io.keplerfs.cluster.register.Terms;
 import io.keplerfs.cluster.register.value.BallotWindow;
 import io.keplerfs.cluster.register.value.ChangeFunction;
 import io.keplerfs.cluster.register.value.ChangeResult;
+import io.keplerfs.cluster.register.value.Ledger;
 import io.keplerfs.cluster.register.value.ReadResult;
 import io.keplerfs.cluster.register.value.RegisterValue;
 import io.keplerfs.files.commit.HistoryEdit;
@@ -264,7 +264,8 @@ final class HistoryMerge {
             public Ledger missedRequests() {
                 return doubt.mergedMillis().isPresent()
                         ? DeliveryChange.requestsOf(
-                                doubt.written(), doubt.mergedMillis().getAsLong()) : Ledger.EMPTY;
+                                doubt.written(), doubt.mergedMillis().getAsLong())
+                        : Ledger.EMPTY;
             }
         };
         return writer.committer.repeat(key, write, record, TIMEOUT);

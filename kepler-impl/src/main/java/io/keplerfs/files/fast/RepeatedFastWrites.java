@@ -1,7 +1,5 @@
 package io.keplerfs.files.fast;
 
-import io.keplerfs.cluster.register.level6.FastWriteDoubts.Verdict;
-import io.keplerfs.cluster.register.level6.FastWriteDoubts;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import com.google.common.cache.CacheBuilder;
@@ -9,6 +7,8 @@ import io.keplerfs.base.async.Deadline;
 import io.keplerfs.base.async.Loop;
 import io.keplerfs.cluster.register.Registers;
 import io.keplerfs.cluster.register.Terms;
+import io.keplerfs.cluster.register.level6.FastWriteDoubts;
+import io.keplerfs.cluster.register.level6.FastWriteDoubts.Verdict;
 import io.keplerfs.cluster.register.value.ChangeFunction;
 import io.keplerfs.cluster.register.value.ChangeResult;
 import io.keplerfs.cluster.register.value.RegisterValue;
@@ -20,10 +20,7 @@ import io.keplerfs.spi.RegisterKey;
 import io.keplerfs.values.VersionId;
 import java.time.Duration;
 import java.util.Map;
-import java.util.Set;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 
 /**
@@ -58,7 +55,7 @@ final class RepeatedFastWrites {
     void noteFirstAttempt(RegisterKey key, VersionId write) {
 
         if (!registers.hasLedgers()) {
- withoutLedgers.noteFirstAttempt(key, write);
+            withoutLedgers.noteFirstAttempt(key, write);
         }
     }
 
@@ -91,13 +88,17 @@ final class RepeatedFastWrites {
             return change.apply(current);
         });
         ChangeFunction inDoubt = change.with(current -> inDoubt(pending, change.apply(current), current));
-Supplier<CompletableFuture<ChangeResult>> repeat = () -> verdictOn(pending, terms.timeout())
-  .thenCompose(verdict -> registers.repeat(pending.key(), pending.id(), switch (verdict) {
-     case NEW -> asNew;
-     case REPEATED -> current -> new ChangeFunction.Keep();
-     case IN_DOUBT -> inDoubt;
-  }, terms));
-if (isNew(pending) || withoutLedgers.isOlderThanMemory(pending.key(), pending.id())) {
+        Supplier<CompletableFuture<ChangeResult>> repeat = () -> verdictOn(pending, terms.timeout())
+                .thenCompose(verdict -> registers.repeat(
+                        pending.key(),
+                        pending.id(),
+                        switch (verdict) {
+                            case NEW -> asNew;
+                            case REPEATED -> current -> new ChangeFunction.Keep();
+                            case IN_DOUBT -> inDoubt;
+                        },
+                        terms));
+        if (isNew(pending) || withoutLedgers.isOlderThanMemory(pending.key(), pending.id())) {
             return repeat.get();
         }
         Deadline deadline = Deadline.after(loop, terms.timeout());
@@ -111,14 +112,16 @@ if (isNew(pending) || withoutLedgers.isOlderThanMemory(pending.key(), pending.id
     }
 
     /** For a write that the promises of its owners have not judged. */
-private CompletableFuture<Verdict> verdictOn(PendingWriteRow pending, Duration timeout) {
-  if (isNew(pending) || registers.hasLedgers()) {
-    return completedFuture(isNew(pending) ? Verdict.NEW : Verdict.IN_DOUBT);
-  }
-  return registers.recall(pending.key(), pending.id(), timeout).thenApply(known -> withoutLedgers.judge(pending.key(), pending.id(), known));
-}
+    private CompletableFuture<Verdict> verdictOn(PendingWriteRow pending, Duration timeout) {
+        if (isNew(pending) || registers.hasLedgers()) {
+            return completedFuture(isNew(pending) ? Verdict.NEW : Verdict.IN_DOUBT);
+        }
+        return registers
+                .recall(pending.key(), pending.id(), timeout)
+                .thenApply(known -> withoutLedgers.judge(pending.key(), pending.id(), known));
+    }
 
-/** Enters a pending write into the ledger as done, because a later write through this node has replaced it. Never fails. */
+    /** Enters a pending write into the ledger as done, because a later write through this node has replaced it. Never fails. */
     CompletableFuture<?> noteReplaced(PendingWriteRow pending, Duration timeout) {
         if (!registers.hasLedgers()) {
             return completedFuture(true);

@@ -1,6 +1,5 @@
 package io.keplerfs.files.write;
 
-import java.util.OptionalLong;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 import static java.util.concurrent.CompletableFuture.failedFuture;
 
@@ -64,6 +63,7 @@ import io.keplerfs.values.VersionId;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
@@ -218,11 +218,11 @@ public record FileCommitter(
 
     /** Ends a put that has failed before its commit. It succeeds if an earlier attempt has happened. See {@link FirstAnswers#refuse}. */
     CompletableFuture<FileInfo> refuse(PutTarget put, KeplerException failure) {
- return refuse(put, failure, OptionalLong.empty());
-}
+        return refuse(put, failure, OptionalLong.empty());
+    }
 
-/** @param triedAtMillis when an earlier attempt may have happened, although the request states a later time */
-CompletableFuture<FileInfo> refuse(PutTarget put, KeplerException failure, OptionalLong triedAtMillis) {
+    /** @param triedAtMillis when an earlier attempt may have happened, although the request states a later time */
+    CompletableFuture<FileInfo> refuse(PutTarget put, KeplerException failure, OptionalLong triedAtMillis) {
         if (put.options().version().isEmpty()
                 || put.isFast()
                 || put.attemptOf().isPresent()
@@ -234,8 +234,11 @@ CompletableFuture<FileInfo> refuse(PutTarget put, KeplerException failure, Optio
         put.call().deadline.restart();
         put.call().answersFromStore();
         Terms stated = termsOf(put, version, BallotWindow.ANY);
-Terms terms = triedAtMillis.isEmpty() ? stated : stated.with(stated.requestOf(version, loop.time().millis()).triedAt(triedAtMillis.getAsLong()));
-return answers().refuse(put.register(), version, terms, failure)
+        Terms terms = triedAtMillis.isEmpty()
+                ? stated
+                : stated.with(stated.requestOf(version, loop.time().millis()).triedAt(triedAtMillis.getAsLong()));
+        return answers()
+                .refuse(put.register(), version, terms, failure)
                 .thenCompose(done -> answers()
                         .describe(put.register(), version, done, put.call().left())
                         .thenApply(file -> file.withReceipt(receipt(put, done, null))));
@@ -269,12 +272,14 @@ return answers().refuse(put.register(), version, terms, failure)
     }
 
     /** As {@link #mustReachOwners(Durability)}. An id from before a merge may have run in the other cluster, which only a commit can answer. */
-boolean mustReachOwners(Durability durability, Optional<VersionId> chosen) {
-  return mustReachOwners(durability)
-     || (durability == Durability.FAST && chosen.filter(id -> id.notBeforeMillis().orElse(Long.MAX_VALUE) < views.mergedMillis()).isPresent());
-}
+    boolean mustReachOwners(Durability durability, Optional<VersionId> chosen) {
+        return mustReachOwners(durability)
+                || (durability == Durability.FAST
+                        && chosen.filter(id -> id.notBeforeMillis().orElse(Long.MAX_VALUE) < views.mergedMillis())
+                                .isPresent());
+    }
 
-private boolean isLeavingIn(Function<Ownership, View> which) {
+    private boolean isLeavingIn(Function<Ownership, View> which) {
         return views.ownership()
                 .map(which)
                 .filter(view ->
@@ -324,7 +329,8 @@ private boolean isLeavingIn(Function<Ownership, View> which) {
         if (asked.durability() == Durability.FAST) {
             refuseFastConditions(WriteCondition.of(asked));
         }
-        DeleteOptions options = mustReachOwners(asked.durability(), asked.version()) ? asked.withDurability(Durability.QUORUM) : asked;
+        DeleteOptions options =
+                mustReachOwners(asked.durability(), asked.version()) ? asked.withDurability(Durability.QUORUM) : asked;
         return findBucket(bucket, asked.durability(), call.left())
                 .thenApply(record -> record.registerOf(bucket, key))
                 .thenCompose(register -> saveTargetOfMove(bucket, register, options, call)

@@ -200,6 +200,8 @@ public record FilePut(
     }
 
     private PutOptions possibleHere(PutOptions asked) {
-        return committer.mustReachOwners(asked.durability(), asked.version()) ? asked.withDurability(Durability.QUORUM) : asked;
+        return committer.mustReachOwners(asked.durability(), asked.version())
+                ? asked.withDurability(Durability.QUORUM)
+                : asked;
     }
 }

@@ -94,10 +94,11 @@ public final class OwnersInProcess implements AutoCloseable {
     }
 
     private record AllOwn(List<NodeId> ids, long onlyStage) implements OwnerLookup, OwnershipStageGate {
- @Override
- public long mergedMillis() {
- return 0;
- }
+        @Override
+        public long mergedMillis() {
+            return 0;
+        }
+
         @Override
         public long stage(Store.Snapshot transaction) {
             return onlyStage;

@@ -8,7 +8,6 @@ import io.keplerfs.IndeterminateException;
 import io.keplerfs.PutOptions;
 import io.keplerfs.base.async.ClientRequest;
 import io.keplerfs.base.async.Patience;
-
 import io.keplerfs.sim.whole.ClustersApart;
 import io.keplerfs.sim.whole.WholeNode;
 import io.keplerfs.sim.whole.World;
@@ -35,16 +34,16 @@ class CopiesInAMergeTest {
 
     private CompletableFuture<?> send(WholeNode node, VersionId id, Durability durability) {
         Patience client = new Patience() {
-@Override
-public boolean isOver() {
-return false;
-}
+            @Override
+            public boolean isOver() {
+                return false;
+            }
 
-@Override
-public Optional<ClientRequest> request() {
-return Optional.of(new ClientRequest(Optional.of(id), false, OptionalLong.empty()));
-}
-};
+            @Override
+            public Optional<ClientRequest> request() {
+                return Optional.of(new ClientRequest(Optional.of(id), false, OptionalLong.empty()));
+            }
+        };
         PutOptions options = PutOptions.defaults().withVersion(id).withDurability(durability);
         return client.bind(node.cluster()).bucket(World.BUCKET).putAsync(KEY, "first".getBytes(UTF_8), options);
     }
@@ -61,7 +60,9 @@ return Optional.of(new ClientRequest(Optional.of(id), false, OptionalLong.empty(
 
     /** The moved node stops before it has handed over anything. */
     private void mergeWithoutTheFile() {
-        apart.loop.runUntil(() -> small.formerCluster().isPresent() && small.ownership() != null && !small.isAnnouncingMerge(), Duration.ofMinutes(10));
+        apart.loop.runUntil(
+                () -> small.formerCluster().isPresent() && small.ownership() != null && !small.isAnnouncingMerge(),
+                Duration.ofMinutes(10));
         small.crash();
         assertThat(apart.read(large.get(0), KEY)).isEqualTo(ClustersApart.MISSING);
     }

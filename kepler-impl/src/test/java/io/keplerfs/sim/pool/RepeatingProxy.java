@@ -54,7 +54,9 @@ final class RepeatingProxy {
         boolean hasMerged = !pool.plan.clusters().contains(pair.home);
         List<WholeNode> nodes = hasMerged ? pool.plan.nodesBeside(request.origin) : pool.plan.nodesOf(pair.home);
         if (hasMerged && pool.plan.isMerging()) {
-            nodes = nodes.stream().filter(node -> canKnowOfMerge(node, request, asRetry)).toList();
+            nodes = nodes.stream()
+                    .filter(node -> canKnowOfMerge(node, request, asRetry))
+                    .toList();
         }
         if (nodes.isEmpty() || (hasMerged && !request.hasLedger)) {
             return failedFuture(new UnavailableException("the proxy has given up"));
@@ -88,7 +90,9 @@ final class RepeatingProxy {
      */
     private static boolean canKnowOfMerge(WholeNode node, Request request, boolean asRetry) {
         WholeNode origin = request.origin;
-        boolean hasHeard = !request.isFast() ? node.equals(origin) || !origin.isAnnouncingMerge() : node.mergedMillis() >= origin.mergedMillis();
+        boolean hasHeard = !request.isFast()
+                ? node.equals(origin) || !origin.isAnnouncingMerge()
+                : node.mergedMillis() >= origin.mergedMillis();
         return hasHeard && request.tellsItsAge(asRetry);
     }
 }

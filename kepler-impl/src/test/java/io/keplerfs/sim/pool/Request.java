@@ -139,7 +139,8 @@ final class Request {
     /** Whether it is judged by its time of sending, or its id has a time that was not ahead. */
     boolean tellsItsAge(boolean asRetry) {
         boolean isRetry = asRetry || Stream.of(arguments).anyMatch(Request::isRetry);
-        return (sentAtMillis.isPresent() && !isRetry && !isFast()) || id.notBeforeMillis().orElse(Long.MAX_VALUE) <= firstSentMillis;
+        return (sentAtMillis.isPresent() && !isRetry && !isFast())
+                || id.notBeforeMillis().orElse(Long.MAX_VALUE) <= firstSentMillis;
     }
 
     boolean hasAnswer() {

@@ -368,21 +368,23 @@ class SetAsideStoriesTest {
     }
 
     @Test
-void anOldFileIsNotReportedAfterManyConditionalWrites() {
- String etag = world.await(files(survivor).putAsync("counter", new byte[] {0})).etag();
- world.skip(Duration.ofDays(2));
- leaveSurvivorBehind();
- force();
- for (byte count = 1; count <= 100; count++) {
-   etag = world.await(files(survivor).putAsync("counter", new byte[] {count}, PutOptions.ifMatch(etag))).etag();
- }
- comeBack();
+    void anOldFileIsNotReportedAfterManyConditionalWrites() {
+        String etag =
+                world.await(files(survivor).putAsync("counter", new byte[] {0})).etag();
+        world.skip(Duration.ofDays(2));
+        leaveSurvivorBehind();
+        force();
+        for (byte count = 1; count <= 100; count++) {
+            etag = world.await(files(survivor).putAsync("counter", new byte[] {count}, PutOptions.ifMatch(etag)))
+                    .etag();
+        }
+        comeBack();
 
- assertThat(obstacleAfterAWhile()).isEmpty();
-}
+        assertThat(obstacleAfterAWhile()).isEmpty();
+    }
 
-@Test
-void theLogOfTheNodeNamesWhatTheClusterMayLack() {
+    @Test
+    void theLogOfTheNodeNamesWhatTheClusterMayLack() {
         leaveSurvivorBehind();
         world.put(lost.get(0), "a missed file", "content");
         world.await(lost.get(0).cluster().createBucketAsync("missed"));

@@ -58,7 +58,12 @@ public final class AcceptedWrites {
         while (all.size() > CAPACITY) {
             forgotten = Math.max(forgotten, all.remove(all.size() - 1).latestTime());
         }
-        return new WriteHistory(all, forgotten, nowInherited, Math.max(one.fence(), other.fence()), Math.max(one.hiddenUpToMillis(), other.hiddenUpToMillis()));
+        return new WriteHistory(
+                all,
+                forgotten,
+                nowInherited,
+                Math.max(one.fence(), other.fence()),
+                Math.max(one.hiddenUpToMillis(), other.hiddenUpToMillis()));
     }
 
     /** Keeps the list in order, with the latest time of each id. Most ancestors of a value are known already. */

@@ -67,7 +67,8 @@ public final class OlderWrites {
         }
         register.fingerprint = fingerprintOf(after);
         List<PastWrite> line = value.ancestors();
-        if (!line.isEmpty() && !AcceptedWrites.remembers(earlier,line.get(line.size() - 1).id())) {
+        if (!line.isEmpty()
+                && !AcceptedWrites.remembers(earlier, line.get(line.size() - 1).id())) {
             // This owner has missed more writes than the value names.
             register.forgottenUpTo = Math.max(register.forgottenUpTo, value.forgottenUpTo());
         }

@@ -203,9 +203,9 @@ public record Ledger(List<Entry> entries, long slotHorizonMillis, long otherHori
 
     /** @param agelessBeforeMillis entries from before this time are dropped only for the limit */
     public Ledger trimmed(int mostEntries, long nowMillis, Predicate<VersionId> stays, long agelessBeforeMillis) {
-long oldestMillis = nowMillis - ClientRequest.REPEATED_WITHIN.toMillis();
-Predicate<Entry> lasts = entry -> entry.timeMillis >= oldestMillis || entry.timeMillis < agelessBeforeMillis;
-if (entries.size() <= mostEntries && entries.stream().allMatch(lasts)) {
+        long oldestMillis = nowMillis - ClientRequest.REPEATED_WITHIN.toMillis();
+        Predicate<Entry> lasts = entry -> entry.timeMillis >= oldestMillis || entry.timeMillis < agelessBeforeMillis;
+        if (entries.size() <= mostEntries && entries.stream().allMatch(lasts)) {
             return this;
         }
         List<Entry> latestFirst = new ArrayList<>(entries);
@@ -243,7 +243,10 @@ if (entries.size() <= mostEntries && entries.stream().allMatch(lasts)) {
     public Ledger forgetting(Ledger other) {
         return covers(other)
                 ? this
-                : new Ledger(entries, Math.max(slotHorizonMillis, other.latestMillis(true)), Math.max(otherHorizonMillis, other.latestMillis(false)));
+                : new Ledger(
+                        entries,
+                        Math.max(slotHorizonMillis, other.latestMillis(true)),
+                        Math.max(otherHorizonMillis, other.latestMillis(false)));
     }
 
     /** Whether the horizons keep out every request of the other ledger. */

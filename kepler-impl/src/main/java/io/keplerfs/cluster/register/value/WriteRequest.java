@@ -87,16 +87,16 @@ public record WriteRequest(VersionId id, long notBeforeMillis, long timeMillis, 
     }
 
     /** The same request, of which every attempt has the time of its id, whenever it was sent. */
-public WriteRequest datedAt(long idMillis) {
-  return new WriteRequest(id, Math.min(notBeforeMillis, idMillis), idMillis, sentAnewMillis, isStep);
-}
+    public WriteRequest datedAt(long idMillis) {
+        return new WriteRequest(id, Math.min(notBeforeMillis, idMillis), idMillis, sentAnewMillis, isStep);
+    }
 
-/** False if neither the id nor the sender tells a time. Such a request counts as a day old, by the clock of the node that got it. */
-public boolean tellsItsAge(long nowMillis) {
-  return id.notBeforeMillis().isPresent() || notBeforeMillis > nowMillis - DAY_MILLIS / 2;
-}
+    /** False if neither the id nor the sender tells a time. Such a request counts as a day old, by the clock of the node that got it. */
+    public boolean tellsItsAge(long nowMillis) {
+        return id.notBeforeMillis().isPresent() || notBeforeMillis > nowMillis - DAY_MILLIS / 2;
+    }
 
-public WriteRequest asStep() {
+    public WriteRequest asStep() {
         return new WriteRequest(id, notBeforeMillis, timeMillis, sentAnewMillis, true);
     }
 

@@ -1,12 +1,12 @@
 package io.keplerfs.cluster.register.level6;
 
-import io.keplerfs.cluster.register.value.ChangeFunction;
-import io.keplerfs.cluster.register.value.RegisterValue;
-import io.keplerfs.cluster.register.value.WriteHistory;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.keplerfs.base.wire.MalformedMessageException;
+import io.keplerfs.cluster.register.value.ChangeFunction;
+import io.keplerfs.cluster.register.value.RegisterValue;
+import io.keplerfs.cluster.register.value.WriteHistory;
 import io.keplerfs.values.VersionId;
 import java.util.UUID;
 import org.junit.jupiter.api.Test;
@@ -32,8 +32,8 @@ class AcceptedWritesTest {
 
     @Test
     void itRemembersAWriteAndItsAncestors() {
-        WriteHistory history =
-                AcceptedWrites.voted(WriteHistory.EMPTY, value(1).successor(id(2), 2, WRITE).successor(id(3), 3, WRITE));
+        WriteHistory history = AcceptedWrites.voted(
+                WriteHistory.EMPTY, value(1).successor(id(2), 2, WRITE).successor(id(3), 3, WRITE));
 
         assertThat(AcceptedWrites.remembers(history, id(1))).isTrue();
         assertThat(AcceptedWrites.remembers(history, id(3))).isTrue();
@@ -59,7 +59,8 @@ class AcceptedWritesTest {
 
         assertThat(value.ancestors()).hasSize(RegisterValue.MAX_ANCESTORS);
         assertThat(value.forgottenUpTo()).isEqualTo(2);
-        assertThat(AcceptedWrites.voted(WriteHistory.EMPTY, value).forgottenUpTo()).isEqualTo(2);
+        assertThat(AcceptedWrites.voted(WriteHistory.EMPTY, value).forgottenUpTo())
+                .isEqualTo(2);
     }
 
     @Test

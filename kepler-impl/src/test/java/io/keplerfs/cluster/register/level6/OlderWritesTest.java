@@ -84,7 +84,7 @@ class OlderWritesTest {
     @Test
     void aRowThatWasChangedWithoutAnAcceptIsNotCovered() {
         accept(100);
-        row = rowWith(AcceptedWrites.merged(WriteHistory.decode(row.memory()),WriteHistory.lost(1), false));
+        row = rowWith(AcceptedWrites.merged(WriteHistory.decode(row.memory()), WriteHistory.lost(1), false));
 
         assertThat(memory.mayHaveAccepted(row, neverSent(10))).isTrue();
     }

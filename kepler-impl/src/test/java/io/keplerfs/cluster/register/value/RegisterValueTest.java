@@ -1,14 +1,14 @@
 package io.keplerfs.cluster.register.value;
 
-import io.keplerfs.spi.RegisterRow;
-import io.keplerfs.spi.RegisterKey;
-import io.keplerfs.spi.Ballot;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.common.primitives.Bytes;
 import io.keplerfs.base.wire.MalformedMessageException;
 import io.keplerfs.base.wire.WireWriter;
+import io.keplerfs.spi.Ballot;
+import io.keplerfs.spi.RegisterKey;
+import io.keplerfs.spi.RegisterRow;
 import io.keplerfs.values.VersionId;
 import java.util.Arrays;
 import java.util.List;
@@ -70,7 +70,8 @@ class RegisterValueTest {
     @Test
     void aValueThatIsBuiltAgainKeepsAllThatItHad() {
         RegisterValue value = putAt(NOW + 60_000, NOW).fenced(3);
-        RegisterRow row = new RegisterRow(new RegisterKey("files", 0, "key"), Ballot.ZERO, Ballot.ZERO, value.encode(), new byte[0]);
+        RegisterRow row = new RegisterRow(
+                new RegisterKey("files", 0, "key"), Ballot.ZERO, Ballot.ZERO, value.encode(), new byte[0]);
 
         assertThat(List.of(
                         RegisterValue.withHistory(row),
@@ -84,7 +85,10 @@ class RegisterValueTest {
     }
 
     private static RegisterValue putAt(long ballotMillis, long millis) {
-        return RegisterValue.first(ID, HybridClock.stamp(ballotMillis), new ChangeFunction.Write(PAYLOAD, false, 0, List.of(), millis))
+        return RegisterValue.first(
+                        ID,
+                        HybridClock.stamp(ballotMillis),
+                        new ChangeFunction.Write(PAYLOAD, false, 0, List.of(), millis))
                 .withLedger(Ledger.EMPTY.with(new Ledger.Entry(ID, millis, Ledger.Verdict.DONE)))
                 .writtenAt(millis)
                 .asOverwrite();

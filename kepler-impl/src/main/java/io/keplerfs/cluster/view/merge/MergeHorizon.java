@@ -1,4 +1,4 @@
-package io.keplerfs.cluster.view;
+package io.keplerfs.cluster.view.merge;
 
 import io.keplerfs.base.async.Futures;
 import io.keplerfs.base.async.Loop;
@@ -10,11 +10,11 @@ import io.keplerfs.spi.Store;
 import io.keplerfs.values.NodeId;
 import java.time.Duration;
 import java.util.List;
-import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 
 /**
@@ -27,7 +27,7 @@ import java.util.function.Supplier;
  * setting "merged"   the same
  * </pre>
  */
-final class MergeHorizon {
+public final class MergeHorizon {
     private static final String SETTING = "merged";
     private static final Duration TIMEOUT = Duration.ofSeconds(2);
     private static final Duration PAUSE = Duration.ofSeconds(1);
@@ -35,7 +35,8 @@ final class MergeHorizon {
     private final Loop loop;
     private final Rpc rpc;
     private final Store store;
-    private final Supplier<Optional<Ownership>> ownership;
+    private final Supplier<Set<NodeId>> members;
+    private final Predicate<Set<NodeId>> areEnough;
     private final AtomicLong millis = new AtomicLong();
 
     /** The last time that this node has begun to announce. Only the loop changes it. */
@@ -44,34 +45,41 @@ final class MergeHorizon {
     /** The last time that enough members have stored. Only the loop changes it. */
     private volatile long announcedMillis;
 
-    MergeHorizon(Loop loop, Rpc rpc, Store store, Supplier<Optional<Ownership>> ownership) {
+    /** @param areEnough whether these nodes are a majority of the owners of every partition */
+    public MergeHorizon(
+            Loop loop, Rpc rpc, Store store, Supplier<Set<NodeId>> members, Predicate<Set<NodeId>> areEnough) {
         this.loop = loop;
         this.rpc = rpc;
         this.store = store;
-        this.ownership = ownership;
-        rpc.answer(MessageKind.MERGED, (from, head, body) -> raise(head.int64()).thenApply(stored -> new WireWriter().toMessage()));
+        this.members = members;
+        this.areEnough = areEnough;
+        rpc.answer(
+                MessageKind.MERGED,
+                (from, head, body) -> raise(head.int64()).thenApply(stored -> new WireWriter().toMessage()));
     }
 
     /** Reads what earlier runs have stored. Call it once, and not on the loop. */
-    void load() {
+    public void load() {
         millis.accumulateAndGet(store.read(MergeHorizon::read).join(), Math::max);
     }
 
     private static long read(Store.Snapshot tables) {
-        return tables.setting(SETTING).map(bytes -> new WireReader(bytes).int64()).orElse(0L);
+        return tables.setting(SETTING)
+                .map(bytes -> new WireReader(bytes).int64())
+                .orElse(0L);
     }
 
     /** It is 0 if this node knows of no merge. */
-    long millis() {
+    public long millis() {
         return millis.get();
     }
 
-    boolean isAnnouncing() {
+    public boolean isAnnouncing() {
         return announcedMillis < begunMillis;
     }
 
     /** Does nothing if this run has begun to announce that time already. Call it on the loop. */
-    void announce(long mergedMillis) {
+    public void announce(long mergedMillis) {
         if (mergedMillis > begunMillis) {
             begunMillis = mergedMillis;
             millis.accumulateAndGet(mergedMillis, Math::max);
@@ -80,14 +88,15 @@ final class MergeHorizon {
     }
 
     private void tell(long mergedMillis, Set<NodeId> told) {
-        List<NodeId> untold = ownership.get().stream()
-                .flatMap(now -> now.allMembers().stream())
-                .filter(member -> !told.contains(member))
-                .toList();
+        List<NodeId> untold =
+                members.get().stream().filter(member -> !told.contains(member)).toList();
         WireWriter message = MessageKind.MERGED.request().int64(mergedMillis);
-        CompletableFuture<?> asked = Futures.all(untold, member -> rpc.ask(member, message, TIMEOUT, answer -> told.add(member)).exceptionally(silent -> false));
+        CompletableFuture<?> asked = Futures.all(
+                untold,
+                member -> rpc.ask(member, message, TIMEOUT, answer -> told.add(member))
+                        .exceptionally(silent -> false));
         loop.when(asked, (done, never) -> {
-            if (ownership.get().filter(now -> now.writableShare(told) == 1).isPresent()) {
+            if (areEnough.test(told)) {
                 announcedMillis = Math.max(announcedMillis, mergedMillis);
             } else {
                 loop.schedule(PAUSE, () -> tell(mergedMillis, told));
@@ -100,7 +109,9 @@ final class MergeHorizon {
         loop.time().advanceTo(mergedMillis);
         millis.accumulateAndGet(mergedMillis, Math::max);
         return store.write(tables -> {
-            tables.putSetting(SETTING, new WireWriter().int64(Math.max(mergedMillis, read(tables))).toBytes());
+            tables.putSetting(
+                    SETTING,
+                    new WireWriter().int64(Math.max(mergedMillis, read(tables))).toBytes());
             return true;
         });
     }
