@@ -453,6 +453,21 @@ public interface Store extends AutoCloseable {
         List<RegisterRow> registersAfter(@Nullable RegisterKey cursor, int limit);
 
         /**
+         * As {@link #register}, for a caller that needs no content. A store may spare itself reading the rest of the value, but must still
+         * notice damage in all that it returns. The default reads the whole row.
+         */
+        default RegisterOutline outline(RegisterKey key) {
+            return RegisterOutline.of(register(key));
+        }
+
+        /** The {@linkplain #outline outlines} of {@link #registersAfter}. */
+        default List<RegisterOutline> outlinesAfter(@Nullable RegisterKey cursor, int limit) {
+            return registersAfter(cursor, limit).stream()
+                    .map(RegisterOutline::of)
+                    .toList();
+        }
+
+        /**
          * Registers that were {@linkplain Transaction#setAsideRegister set aside}, above the cursor in the order of {@link RegisterKey}.
          * The cursor is null from the start. If a store keeps several rows of one register, the earlier ones have a number in the upper
          * 16 bits of their shard. The default is for stores that keep none.

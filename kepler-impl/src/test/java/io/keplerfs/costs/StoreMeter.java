@@ -3,6 +3,7 @@ package io.keplerfs.costs;
 import com.google.common.reflect.Reflection;
 import io.keplerfs.files.format.PartUploadName;
 import io.keplerfs.spi.PendingWriteRow;
+import io.keplerfs.spi.RegisterOutline;
 import io.keplerfs.spi.RegisterRow;
 import io.keplerfs.spi.Store;
 import java.lang.reflect.InvocationTargetException;
@@ -114,6 +115,7 @@ public final class StoreMeter {
         bytesRead.addAndGet(bytesOf(result));
         if (result instanceof Collection<?> rows) {
             liveRegistersRead.addAndGet(rows.stream()
+                    .map(one -> one instanceof RegisterOutline outline ? outline.cut() : one)
                     .filter(one -> one instanceof RegisterRow row && row.live() && !PartUploadName.isRecord(row.key()))
                     .count());
         }
@@ -126,6 +128,8 @@ public final class StoreMeter {
             return bytesOf(found.orElse(null));
         } else if (value instanceof RegisterRow row) {
             return FIELD_BYTES + row.value().length;
+        } else if (value instanceof RegisterOutline outline) {
+            return bytesOf(outline.cut());
         } else if (value instanceof PendingWriteRow row) {
             return FIELD_BYTES + row.value().length;
         } else if (value instanceof ByteBuffer chunk) {

@@ -10,6 +10,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.keplerfs.spi.Ballot;
 import io.keplerfs.spi.Fold;
 import io.keplerfs.spi.RegisterKey;
+import io.keplerfs.spi.RegisterOutline;
 import io.keplerfs.spi.RegisterRange;
 import io.keplerfs.spi.RegisterRow;
 import io.keplerfs.spi.StampedRegister;
@@ -68,6 +69,31 @@ interface RegisterTableContract extends StoreUnderTest {
                 .usingRecursiveComparison()
                 .isEqualTo(row);
         assertThat(this.<Boolean>read(snapshot -> snapshot.hasNoRegisters())).isFalse();
+    }
+
+    @Test
+    default void anOutlineHasAllOfARowButTheUnlistedPartOfItsValue() {
+        byte[] value = new byte[50_000];
+        new Random(1).nextBytes(value);
+        List<RegisterRow> rows = List.of(
+                new RegisterRow(key("a large one"), ballot(9), ballot(7), value, new byte[] {9, 8}, 100),
+                new RegisterRow(key("a long summary"), ballot(7), ballot(7), value, new byte[0], 20_000),
+                new RegisterRow(key("a small one"), ballot(7), ballot(7), new byte[] {1, 2, 3}, new byte[0], 2),
+                new RegisterRow(key("a tombstone"), ballot(7), ballot(7), value, new byte[0], false),
+                promisedOnly("no value"));
+        List<RegisterOutline> outlines = rows.stream().map(RegisterOutline::of).toList();
+
+        write(transaction -> rows.forEach(transaction::putRegister));
+
+        assertThat(outlines.stream().map(outline -> outline.cut().value().length))
+                .containsExactly(100, 20_000, 2, 50_000, 0);
+        assertThat(this.<List<RegisterOutline>>read(snapshot -> snapshot.outlinesAfter(null, 10)))
+                .usingRecursiveComparison()
+                .isEqualTo(outlines);
+        assertThat(this.<List<RegisterOutline>>read(
+                        snapshot -> List.of(snapshot.outline(key("a large one")), snapshot.outline(key("nobody")))))
+                .usingRecursiveComparison()
+                .isEqualTo(List.of(outlines.get(0), RegisterOutline.of(RegisterRow.untouched(key("nobody")))));
     }
 
     @Test

@@ -6,6 +6,7 @@ import io.keplerfs.base.wire.WireWriter;
 import io.keplerfs.cluster.register.OwnerLookup;
 import io.keplerfs.cluster.ring.Ring;
 import io.keplerfs.spi.RegisterKey;
+import io.keplerfs.spi.RegisterOutline;
 import io.keplerfs.spi.RegisterRow;
 import io.keplerfs.spi.Store;
 import io.keplerfs.values.NodeId;
@@ -101,14 +102,14 @@ public final class FormerClusterRows {
         Ring ring = end.current().ring();
         List<RegisterRow> moved = new ArrayList<>();
         ShardPage looked = ShardPage.read(tables, from.cursor(), ring, partition -> true, thresholds);
-        for (RegisterRow row : looked.rows()) {
+        for (RegisterOutline row : looked.rows()) {
             int partition = ring.partitionOf(row.key().bucket(), row.key().shard());
             int turn = rankOf(self, end, partition);
             if (turn < 0 || (end.isSynced(partition) && !end.synced().contains(self))) {
                 // Other owners have the newest version. This one may have been replaced or deleted without this node.
                 tables.setAsideRegister(row.key());
             } else if (turn == from.rank() || row.key().bucket().equals(BUCKET_RECORDS)) {
-                moved.add(row);
+                moved.add(tables.register(row.key()));
                 tables.removeRegister(row.key());
             }
         }

@@ -10,6 +10,7 @@ import io.keplerfs.cluster.register.Registers;
 import io.keplerfs.cluster.ring.Ring;
 import io.keplerfs.spi.Ballot;
 import io.keplerfs.spi.RegisterKey;
+import io.keplerfs.spi.RegisterOutline;
 import io.keplerfs.spi.RegisterRow;
 import io.keplerfs.spi.Store;
 import io.keplerfs.values.NodeId;
@@ -200,8 +201,9 @@ public final class FormerRegisters {
                     });
         }
 
-        private CompletableFuture<Void> free(List<RegisterRow> rows) {
+        private CompletableFuture<Void> free(List<RegisterOutline> rows) {
             Map<String, List<RegisterRow>> byBucket = rows.stream()
+                    .map(RegisterOutline::cut)
                     .filter(row -> !row.key().bucket().equals(OwnerLookup.BUCKET_RECORDS))
                     .collect(Collectors.groupingBy(row -> row.key().bucket(), TreeMap::new, Collectors.toList()));
             return loop.forEach(

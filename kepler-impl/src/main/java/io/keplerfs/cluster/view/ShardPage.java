@@ -4,7 +4,7 @@ import io.keplerfs.base.async.Thresholds;
 import io.keplerfs.cluster.register.OwnerLookup;
 import io.keplerfs.cluster.ring.Ring;
 import io.keplerfs.spi.RegisterKey;
-import io.keplerfs.spi.RegisterRow;
+import io.keplerfs.spi.RegisterOutline;
 import io.keplerfs.spi.Store;
 import java.util.ArrayList;
 import java.util.List;
@@ -17,10 +17,10 @@ import org.jspecify.annotations.Nullable;
  * One page of the registers in some shards. Ownership depends only on bucket and shard. So a change of ownership reads the
  * shards that move, and seeks past the others. The registers that decide views never move.
  *
- * @param rows few enough for one transaction or message
+ * @param rows few enough for one transaction or message, also with their whole values
  * @param next the cursor for the next page, empty after the last one. A page without rows may have one too
  */
-record ShardPage(List<RegisterRow> rows, Optional<RegisterKey> next) {
+record ShardPage(List<RegisterOutline> rows, Optional<RegisterKey> next) {
     /** Most rows read for a page, in wanted shards and others. */
     static final int MAX_ROWS = 500;
 
@@ -45,17 +45,17 @@ record ShardPage(List<RegisterRow> rows, Optional<RegisterKey> next) {
             Thresholds thresholds) {
         Predicate<RegisterKey> wanted = key -> !key.bucket().equals(OwnerLookup.VIEW_BUCKET)
                 && partitions.test(ring.partitionOf(key.bucket(), key.shard()));
-        List<RegisterRow> rows = new ArrayList<>();
+        List<RegisterOutline> rows = new ArrayList<>();
         int read = 0;
         int bytes = 0;
         int wantedInARow = 0;
-        List<RegisterRow> batch = after(tables, cursor, wanted, 1);
+        List<RegisterOutline> batch = after(tables, cursor, wanted, 1);
         while (!batch.isEmpty()) {
-            for (RegisterRow row : batch) {
+            for (RegisterOutline row : batch) {
                 wantedInARow = wanted.test(row.key()) ? wantedInARow + 1 : 0;
                 if (wantedInARow > 0) {
                     rows.add(row);
-                    bytes += row.value().length + row.memory().length;
+                    bytes += row.valueBytes() + row.cut().memory().length;
                 }
                 if (++read == thresholds.pageRows(MAX_ROWS) || bytes > FULL_BYTES) {
                     return new ShardPage(rows, Optional.of(row.key()));
@@ -67,19 +67,19 @@ record ShardPage(List<RegisterRow> rows, Optional<RegisterKey> next) {
     }
 
     /** Returns the next rows of a wanted shard, or else the first row at or after the next wanted one. */
-    private static List<RegisterRow> after(
+    private static List<RegisterOutline> after(
             Store.Snapshot tables, @Nullable RegisterKey cursor, Predicate<RegisterKey> wanted, int limit) {
         if (cursor == null) {
-            return tables.registersAfter(null, 1);
+            return tables.outlinesAfter(null, 1);
         } else if (wanted.test(cursor)) {
-            return tables.registersAfter(cursor, limit);
+            return tables.outlinesAfter(cursor, limit);
         }
         // A shard begins with the empty key, whose promise is the floor of the shard.
         RegisterKey next = new RegisterKey(cursor.bucket(), cursor.shard() + 1, "");
         while (next.shard() < cursor.shard() + LONGEST_SEEK && !wanted.test(next)) {
             next = new RegisterKey(next.bucket(), next.shard() + 1, "");
         }
-        RegisterRow floor = tables.register(next);
-        return floor.promised().isZero() ? tables.registersAfter(floor.key(), 1) : List.of(floor);
+        RegisterOutline floor = tables.outline(next);
+        return floor.cut().promised().isZero() ? tables.outlinesAfter(floor.key(), 1) : List.of(floor);
     }
 }

@@ -5,7 +5,7 @@ import io.keplerfs.base.wire.WireReader;
 import io.keplerfs.base.wire.WireWriter;
 import io.keplerfs.cluster.register.OwnerLookup;
 import io.keplerfs.spi.RegisterKey;
-import io.keplerfs.spi.RegisterRow;
+import io.keplerfs.spi.RegisterOutline;
 import io.keplerfs.spi.Store;
 import io.keplerfs.values.NodeId;
 import java.nio.ByteBuffer;
@@ -217,7 +217,7 @@ final class StoredOwnership {
             log.info("stage {}: setting aside the registers of an earlier ownership", ownership.stage());
         }
         page.rows().stream()
-                .map(RegisterRow::key)
+                .map(RegisterOutline::key)
                 .filter(key -> setsAside || !key.bucket().equals(OwnerLookup.BUCKET_RECORDS))
                 .forEach(setsAside ? tables::setAsideRegister : tables::removeRegister);
         return page.next();

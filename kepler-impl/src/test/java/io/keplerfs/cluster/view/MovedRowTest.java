@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.keplerfs.base.wire.WireReader;
 import io.keplerfs.spi.Ballot;
 import io.keplerfs.spi.RegisterKey;
+import io.keplerfs.spi.RegisterOutline;
 import io.keplerfs.spi.RegisterRow;
 import io.keplerfs.values.NodeId;
 import java.util.HexFormat;
@@ -43,7 +44,9 @@ class MovedRowTest {
 
     @Test
     void aPageWithoutValuesEndsWithTheirLengths() {
-        MovedRow read = assertRecorded(ROW.withoutValue(), UP_TO_VALUE + "00" + MEMORY_TO_STAMPS + "0103");
+        MovedRow read = assertRecorded(
+                MovedRow.withoutValue(RegisterOutline.of(ROW.row()), ROW.stamp()),
+                UP_TO_VALUE + "00" + MEMORY_TO_STAMPS + "0103");
 
         assertThat(read.omittedBytes()).isEqualTo(3);
         assertThat(read.stamp()).isEqualTo(6);

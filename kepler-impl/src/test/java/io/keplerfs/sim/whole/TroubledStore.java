@@ -8,6 +8,7 @@ import io.keplerfs.spi.Ballot;
 import io.keplerfs.spi.DiskFullException;
 import io.keplerfs.spi.ForwardingStore;
 import io.keplerfs.spi.RegisterKey;
+import io.keplerfs.spi.RegisterOutline;
 import io.keplerfs.spi.RegisterRow;
 import io.keplerfs.spi.Store;
 import io.keplerfs.values.ChunkId;
@@ -145,7 +146,7 @@ public final class TroubledStore extends ForwardingStore {
             return tables;
         }
         return Reflection.newProxy(type, (proxy, method, arguments) -> {
-            if (failsScans && method.getName().equals("registersAfter")) {
+            if (failsScans && Set.of("registersAfter", "outlinesAfter").contains(method.getName())) {
                 throw new UncheckedIOException(new IOException("meta.db cannot be read"));
             }
             try {
@@ -161,6 +162,11 @@ public final class TroubledStore extends ForwardingStore {
     private void check(@Nullable Object found) {
         if (found instanceof List<?> all) {
             all.forEach(this::check);
+        } else if (found instanceof RegisterOutline outline) {
+            // The store on disk does not notice damage in the part of a value that it leaves out.
+            if (outline.valueBytes() - outline.cut().value().length < 8 << 10) {
+                check(outline.cut());
+            }
         } else if (found instanceof RegisterRow row && damaged.containsKey(row.key())) {
             noticed.add(row.key());
             throw new UncheckedIOException(new IOException("the row of " + row.key() + " does not match its checksum"));

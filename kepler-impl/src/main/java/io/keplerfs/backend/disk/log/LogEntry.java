@@ -1,5 +1,6 @@
 package io.keplerfs.backend.disk.log;
 
+import io.keplerfs.base.wire.Crc;
 import io.keplerfs.base.wire.MalformedMessageException;
 import io.keplerfs.base.wire.WireReader;
 import io.keplerfs.base.wire.WireWriter;
@@ -63,6 +64,9 @@ public sealed interface LogEntry {
 
         byte[] value();
     }
+
+    /** The length and the CRC-32C that the bytes of a {@link Value} had when they were written. */
+    record ValueSum(int bytes, long crc) {}
 
     /** The value of a register. */
     record Accepted(RegisterKey key, Ballot ballot, byte[] value) implements Value {}
@@ -211,6 +215,23 @@ public sealed interface LogEntry {
         CRC32C crc = new CRC32C();
         crc.update(body.duplicate());
         return (int) crc.getValue() ^ Long.hashCode(position);
+    }
+
+    /**
+     * Takes the head of an entry out of the checksum of its frame. The sum is wrong if the entry has another head.
+     *
+     * @param frame the first {@link #FRAME_BYTES} of the entry
+     * @return empty if the entry has another length
+     */
+    static Optional<ValueSum> sumOf(ByteBuffer frame, LogSpan span, ByteBuffer head) {
+        int valueBytes = span.bytes() - FRAME_BYTES - head.remaining();
+        if (frame.getInt(0) != span.bytes() - FRAME_BYTES || valueBytes < 0) {
+            return Optional.empty();
+        }
+        long ofHead = Integer.toUnsignedLong(checksum(head, 0));
+        long ofBody = Integer.toUnsignedLong(frame.getInt(Integer.BYTES) ^ Long.hashCode(span.position()));
+        // Combining is its own inverse.
+        return Optional.of(new ValueSum(valueBytes, Crc.CRC32C.combine(ofHead, ofBody, valueBytes)));
     }
 
     /** The body of the frame that fills the buffer. Empty if it does not match its checksum. */

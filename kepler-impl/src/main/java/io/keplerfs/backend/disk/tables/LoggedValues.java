@@ -98,9 +98,7 @@ public final class LoggedValues {
             throws SQLException {
         try {
             if (span.bytes() > LogEntry.FRAME_BYTES && span.bytes() <= MAX_ENTRY_BYTES) {
-                Optional<ByteBuffer> unwritten = open.flatMap(batch -> batch.frame(span));
-                try (LentBuffer frame =
-                        unwritten.isPresent() ? LentBuffer.unpooled(unwritten.get()) : segments.frame(span)) {
+                try (LentBuffer frame = bytesAt(span, segments, open)) {
                     Optional<ByteBuffer> body = LogEntry.bodyOf(frame.bytes(), span.position());
                     if (body.isPresent() && LogEntry.of(body.get()) instanceof LogEntry.Value value) {
                         return value;
@@ -115,6 +113,25 @@ public final class LoggedValues {
                             + failed.getMessage(),
                     failed);
         }
+    }
+
+    /**
+     * Reads only the frame of an entry. Empty if that is damaged.
+     *
+     * @param expected the entry, whose value does not matter
+     */
+    Optional<LogEntry.ValueSum> sumOf(LogSpan span, LogEntry.Value expected) {
+        LogSpan begin = new LogSpan(span.position(), LogEntry.FRAME_BYTES);
+        try (LentBuffer frame = bytesAt(begin, segments, sql.batch())) {
+            return LogEntry.sumOf(frame.bytes(), span, expected.head());
+        } catch (IOException lost) {
+            return Optional.empty();
+        }
+    }
+
+    private static LentBuffer bytesAt(LogSpan span, OpenSegments segments, Optional<LogBatch> open) throws IOException {
+        Optional<ByteBuffer> unwritten = open.flatMap(batch -> batch.frame(span));
+        return unwritten.isPresent() ? LentBuffer.unpooled(unwritten.get()) : segments.frame(span);
     }
 
     boolean isWhole(LogSpan span) {

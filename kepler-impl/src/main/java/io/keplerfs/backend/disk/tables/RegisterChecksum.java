@@ -1,5 +1,7 @@
 package io.keplerfs.backend.disk.tables;
 
+import io.keplerfs.backend.disk.log.LogEntry;
+import io.keplerfs.base.wire.Crc;
 import io.keplerfs.base.wire.WireWriter;
 import io.keplerfs.spi.RegisterRow;
 import java.nio.ByteBuffer;
@@ -40,6 +42,18 @@ final class RegisterChecksum {
                 || (checksum.length == BYTES && ByteBuffer.wrap(checksum).getInt(OF_ROW) == ofRow(row));
     }
 
+    /** As above, for a live row of whose value only the sum is at hand. False for a row without a checksum. */
+    static boolean fits(byte[] checksum, RegisterRow cut, LogEntry.ValueSum value) {
+        CRC32C begin = new CRC32C();
+        begin.update(beforeValue(cut, value.bytes()));
+        long withValue = Crc.CRC32C.combine(begin.getValue(), value.crc(), value.bytes());
+        byte[] memory = cut.memory();
+        long whole =
+                Crc.CRC32C.combine(withValue, Integer.toUnsignedLong(crc(memory, 0, memory.length)), memory.length);
+        return checksum.length == BYTES
+                && ByteBuffer.wrap(checksum).getInt(OF_ROW) == ((int) whole ^ (value.bytes() - cut.listedBytes()));
+    }
+
     /** The highest time of a ballot that the row has promised or accepted. Empty if that is damaged too. */
     static Optional<Long> highestTime(byte[] checksum) {
         return checksum.length == BYTES && ByteBuffer.wrap(checksum).getInt(Long.BYTES) == crc(checksum, 0, Long.BYTES)
@@ -49,19 +63,23 @@ final class RegisterChecksum {
 
     private static int ofRow(RegisterRow row) {
         CRC32C crc = new CRC32C();
-        crc.update(new WireWriter()
+        crc.update(beforeValue(row, row.value().length));
+        crc.update(row.value());
+        crc.update(row.memory());
+        // Rows of earlier releases are listed whole, so their checksums stay right.
+        return (int) crc.getValue() ^ (row.live() ? row.value().length - row.listedBytes() : 0);
+    }
+
+    private static ByteBuffer beforeValue(RegisterRow row, int valueBytes) {
+        return new WireWriter()
                 .text(row.key().bucket())
                 .int64(row.key().shard())
                 .text(row.key().key())
                 .ballot(row.promised())
                 .ballot(row.accepted())
                 .bool(row.live())
-                .uint(row.value().length)
-                .toBuffer());
-        crc.update(row.value());
-        crc.update(row.memory());
-        // Rows of earlier releases are listed whole, so their checksums stay right.
-        return (int) crc.getValue() ^ (row.live() ? row.value().length - row.listedBytes() : 0);
+                .uint(valueBytes)
+                .toBuffer();
     }
 
     private static int crc(byte[] bytes, int from, int length) {

@@ -14,6 +14,7 @@ import java.util.Collection;
 import java.util.Collections;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
@@ -128,17 +129,28 @@ final class RegisterListing {
         return (int) crc.getValue() ^ shard;
     }
 
+    /** Reads the column {@code listed}. Empty if that is empty or damaged. */
+    static Optional<RegisterRow> fromColumn(RegisterKey key, byte[] listed) {
+        return fromColumn(key, key.key().getBytes(StandardCharsets.UTF_8), listed);
+    }
+
+    private static Optional<RegisterRow> fromColumn(RegisterKey key, byte[] name, byte[] listed) {
+        int end = listed.length - Integer.BYTES;
+        return end > BALLOT_BYTES && ByteBuffer.wrap(listed).getInt(end) == checksum(name, key.shard(), listed)
+                ? Optional.of(RegisterRow.listed(
+                        key, new WireReader(listed).ballot(), Arrays.copyOfRange(listed, BALLOT_BYTES, end)))
+                : Optional.empty();
+    }
+
     private static RegisterRow fromRow(SqlRow row, RegisterTable table, RegisterRange range) throws SQLException {
         byte[] name = row.bytes(2);
         RegisterKey key = new RegisterKey(range.bucket(), row.int32(1), new String(name, StandardCharsets.UTF_8));
         if (range.fold().of(key.key()).isPresent()) {
             return RegisterRow.folded(key);
         }
-        byte[] listed = row.bytes(3);
-        int end = listed.length - Integer.BYTES;
-        if (end > BALLOT_BYTES && ByteBuffer.wrap(listed).getInt(end) == checksum(name, key.shard(), listed)) {
-            return RegisterRow.listed(
-                    key, new WireReader(listed).ballot(), Arrays.copyOfRange(listed, BALLOT_BYTES, end));
+        Optional<RegisterRow> listed = fromColumn(key, name, row.bytes(3));
+        if (listed.isPresent()) {
+            return listed.get();
         }
         RegisterRow whole = table.find(key).row();
         if (!whole.live()) {

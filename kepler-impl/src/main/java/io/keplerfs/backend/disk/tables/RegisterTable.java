@@ -1,5 +1,6 @@
 package io.keplerfs.backend.disk.tables;
 
+import io.keplerfs.spi.RegisterOutline;
 import com.google.common.collect.Lists;
 import io.keplerfs.backend.disk.log.LogEntry;
 import io.keplerfs.backend.disk.log.LogSpan;
@@ -36,7 +37,14 @@ public record RegisterTable(SqlConnection sql, DigestTable digests, LoggedValues
     private static final int CHECKSUM = 11;
     private static final int SPAN = 12;
 
+    /** Where {@link #OUTLINE} has it. */
+    private static final int LISTED = 14;
+
+    /** A disk delivers a shorter entry of the log as quickly as its begin. */
+    private static final int LEAST_UNREAD_BYTES = 8 << 10;
+
     private static final String SELECT = "SELECT " + COLUMNS + " FROM files ";
+    private static final String OUTLINE = "SELECT " + COLUMNS + ", listed FROM files ";
     private static final String ORDER = " ORDER BY bucket, shard, key LIMIT ?";
     private static final String ABOVE = "(bucket, shard, key) > (?, ?, ?)" + ORDER;
     private static final String ALL = SELECT + "WHERE " + ABOVE;
@@ -145,6 +153,43 @@ public record RegisterTable(SqlConnection sql, DigestTable digests, LoggedValues
 
     List<RegisterRow> after(@Nullable RegisterKey cursor, int limit) {
         return page(ALL, this::fromRow, cursor, limit);
+    }
+
+    RegisterOutline outline(RegisterKey key) {
+        return sql.first(OUTLINE + THIS_KEY, this::outlineOf, key)
+                .orElseGet(() -> RegisterOutline.of(RegisterRow.untouched(key)));
+    }
+
+    List<RegisterOutline> outlinesAfter(@Nullable RegisterKey cursor, int limit) {
+        return page(OUTLINE + "WHERE " + ABOVE, this::outlineOf, cursor, limit);
+    }
+
+    /** If anything does not fit, the whole value is read, which tells whether the row is damaged. */
+    private RegisterOutline outlineOf(SqlRow row) throws SQLException {
+        Optional<RegisterOutline> unread = withoutReadingValue(row);
+        return unread.isPresent() ? unread.get() : RegisterOutline.of(fromRow(row));
+    }
+
+    /** The checksum of the row covers the value. The checksum of its entry in the log stands in for that. */
+    private Optional<RegisterOutline> withoutReadingValue(SqlRow row) throws SQLException {
+        LogSpan span = row.span(SPAN);
+        if (span.bytes() < LEAST_UNREAD_BYTES || row.bytes(VALUE).length > 0) {
+            return Optional.empty();
+        }
+        RegisterKey key = row.register(1);
+        Ballot accepted = row.ballot(6);
+        int listedBytes = Math.abs(row.int32(10));
+        Optional<RegisterRow> listed = RegisterListing.fromColumn(key, row.bytes(LISTED))
+                .filter(begin -> begin.accepted().equals(accepted) && begin.listedBytes() == listedBytes);
+        if (listed.isEmpty()) {
+            return Optional.empty();
+        }
+        RegisterRow cut =
+                new RegisterRow(key, row.ballot(4), accepted, listed.get().value(), row.bytes(9));
+        byte[] checksum = row.bytes(CHECKSUM);
+        return values.sumOf(span, new LogEntry.Accepted(key, accepted, NONE))
+                .filter(value -> RegisterChecksum.fits(checksum, cut, value))
+                .map(value -> new RegisterOutline(cut, value.bytes()));
     }
 
     List<RegisterRow> notLiveAfter(@Nullable RegisterKey cursor, int limit) {

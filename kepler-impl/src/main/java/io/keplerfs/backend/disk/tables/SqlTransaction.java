@@ -9,6 +9,7 @@ import io.keplerfs.spi.DigestKind;
 import io.keplerfs.spi.PendingWriteRow;
 import io.keplerfs.spi.Reference;
 import io.keplerfs.spi.RegisterKey;
+import io.keplerfs.spi.RegisterOutline;
 import io.keplerfs.spi.RegisterRange;
 import io.keplerfs.spi.RegisterRow;
 import io.keplerfs.spi.StampedRegister;
@@ -148,6 +149,16 @@ public sealed class SqlTransaction implements ChunkTable, ReferenceTable, QueueT
     @Override
     public List<RegisterRow> registersAfter(@Nullable RegisterKey cursor, int limit) {
         return tables().registers().after(cursor, limit);
+    }
+
+    @Override
+    public RegisterOutline outline(RegisterKey key) {
+        return tables(unsynced.contains(key)).registers().outline(key);
+    }
+
+    @Override
+    public List<RegisterOutline> outlinesAfter(@Nullable RegisterKey cursor, int limit) {
+        return tables().registers().outlinesAfter(cursor, limit);
     }
 
     @Override

@@ -2,6 +2,7 @@ package io.keplerfs.gateway.s3.checksum;
 
 import com.google.common.base.Ascii;
 import com.google.common.primitives.Longs;
+import io.keplerfs.base.wire.Crc;
 import io.keplerfs.base.wire.RunningHash;
 import io.keplerfs.gateway.s3.protocol.S3Error;
 import io.keplerfs.gateway.s3.protocol.S3Request;

@@ -1,6 +1,7 @@
 package io.keplerfs.gateway.s3.checksum;
 
 import com.google.common.primitives.Longs;
+import io.keplerfs.base.wire.Crc;
 import io.keplerfs.base.wire.RunningHash;
 import java.lang.invoke.MethodHandles;
 import java.lang.invoke.VarHandle;

@@ -161,6 +161,8 @@ class StatementStepsTest {
                 flat("remove a register", t -> t.removeRegister(key)),
                 flat("move a value in the log", t -> t.tables().registers().move(logged, LogSpan.NONE)),
                 flat("a page of registers", t -> t.registersAfter(key, PAGE)),
+                flat("a page of outlines", t -> t.outlinesAfter(key, PAGE)),
+                flat("an outline", t -> t.outline(key)),
                 flat("a page of tombstones", t -> t.tombstonesAfter(file("deleted/", late), PAGE)),
                 flat("no more tombstones", t -> t.tombstonesAfter(file("flat/", 0), PAGE)),
                 flat("any register", SqlTransaction::hasNoRegisters),

@@ -1,4 +1,4 @@
-package io.keplerfs.gateway.s3.checksum;
+package io.keplerfs.base.wire;
 
 /**
  * The arithmetic of a reflected CRC that starts and ends with all ones, as those of S3 do. A value is a polynomial over GF(2), whose
@@ -7,13 +7,13 @@ package io.keplerfs.gateway.s3.checksum;
  * @param polynomial reflected, without its leading term
  * @param bits 32 or 64
  */
-record Crc(long polynomial, int bits) {
-    static final Crc CRC32 = new Crc(0xEDB88320L, 32);
-    static final Crc CRC32C = new Crc(0x82F63B78L, 32);
-    static final Crc CRC64NVME = new Crc(0x9A6C9329AC4BC9B5L, 64);
+public record Crc(long polynomial, int bits) {
+    public static final Crc CRC32 = new Crc(0xEDB88320L, 32);
+    public static final Crc CRC32C = new Crc(0x82F63B78L, 32);
+    public static final Crc CRC64NVME = new Crc(0x9A6C9329AC4BC9B5L, 64);
 
     /** Returns the CRC of two contents in a row, without their bytes: first * x^(8 * length) + second, as in zlib's crc32_combine. */
-    long combine(long first, long second, long secondLength) {
+    public long combine(long first, long second, long secondLength) {
         long shifted = first;
         long power = one() >>> Byte.SIZE;
         for (long rest = secondLength; rest != 0; rest >>>= 1) {
@@ -25,7 +25,7 @@ record Crc(long polynomial, int bits) {
         return shifted ^ second;
     }
 
-    long timesX(long value) {
+    public long timesX(long value) {
         return (value >>> 1) ^ ((value & 1) == 0 ? 0 : polynomial);
     }
 
