@@ -36,21 +36,22 @@
  * <p>A transaction over two registers would be a new protocol. So a mover <i>claims</i> the source with a note, copies
  * it, and deletes it ({@code MoveProtocol}). The move takes effect with the copy. The price is three writes for a move,
  * and a note that stays on the moved file. A fourth write could remove the note, but every follower would see that as a
- * change. The move is also atomic only for file systems: {@code Bucket}, HTTP and S3 ignore claims, and may show both
+ * change. The move is also atomic only for file systems: the reads of {@code Bucket}, HTTP and S3 may show both
  * names for a moment. A move without {@code ATOMIC_MOVE} within a bucket takes the same steps. A copy and a delete
  * would save two round trips, but the loser of a race would leave a second copy of the file.
  *
  * <ul>
  *   <li><b>Other changes respect claims.</b> A delete, an append or a partial write is refused if the version has an
- *       open claim. Its sender then completes the move. A node that knows at most format level 4 cannot check that for
- *       a delete, which can then race with a claim.
+ *       open claim. Its sender then completes the move. From format level 7 on, the node makes a put wait for the
+ *       move too. {@code Bucket.delete} and fast writes ignore claims.
  *   <li><b>A version that comes back has no claim.</b> The commit that removes the newest version of a key also removes
  *       the claim of the next one. A slow mover deletes only a source that still has the note.
  *   <li><b>A claim that was given up starts no copy.</b> The node checks that when it reads the source
  *       ({@code FileJoiner}), so a copy that is already past that read still commits. So if the target was a new name,
  *       the mover checks after giving up whether another caller has made the copy.
- *   <li><b>A claim in doubt is given up.</b> After an unconditional put over the target, the owners may be unable to
- *       tell whether the copy has happened. Deleting the source could then lose its only content.
+ *   <li><b>A claim in doubt is given up.</b> After many other writes of the target, or one put below format level 7,
+ *       the owners may be unable to tell whether the copy has happened. Deleting the source could then lose its only
+ *       content.
  *   <li><b>The claim of a crashed mover is completed, not cancelled,</b> because nothing can stop a copy that is on its
  *       way. But a mover with the same new target may replace a claim that it has watched for 4.4 s. Both copies need
  *       the target to be absent, so only one succeeds.
