@@ -11,10 +11,12 @@ import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
 
+import com.google.common.base.Throwables;
 import io.keplerfs.Bucket;
 import io.keplerfs.FileInfo;
 import io.keplerfs.IndeterminateException;
 import io.keplerfs.NotFoundException;
+import io.keplerfs.Notes;
 import io.keplerfs.PutOptions;
 import io.keplerfs.UnavailableException;
 import io.keplerfs.inner.InnerBucket;
@@ -35,12 +37,14 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.UnaryOperator;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.Parameter;
 import org.junit.jupiter.params.ParameterizedClass;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -174,6 +178,33 @@ class FileIdentityTest {
         });
 
         assertThat(head("f").notes().pairs()).containsOnlyKeys("run").containsValue(isReplaced ? "2" : "1");
+    }
+
+    @ParameterizedTest
+    @CsvSource({"false, 1", "false, 2", "true, 1", "true, 2"})
+    void aFunctionOfAnnotateThatFailsChangesNothing(boolean isAsync, int failingRun) throws IOException {
+        RuntimeException broken = new IllegalStateException("broken");
+        AtomicInteger runs = new AtomicInteger();
+        UnaryOperator<Notes> change = notes -> {
+            if (runs.incrementAndGet() == failingRun) {
+                throw broken;
+            } else if (runs.get() == 1) {
+                assertThatCode(() -> bucket.put("f", new byte[9])).doesNotThrowAnyException();
+            }
+            return notes.with("run", runs.toString());
+        };
+
+        assertThatThrownBy(() -> {
+                    if (isAsync) {
+                        bucket.annotateAsync("f", Optional.empty(), change).join();
+                    } else {
+                        bucket.annotate("f", Optional.empty(), change);
+                    }
+                })
+                .satisfies(failure ->
+                        assertThat(Throwables.getCausalChain(failure)).contains(broken));
+        assertThat(runs).hasValue(failingRun);
+        assertThat(head("f").notes()).isEqualTo(Notes.NONE);
     }
 
     @Test

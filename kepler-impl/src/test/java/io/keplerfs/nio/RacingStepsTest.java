@@ -14,6 +14,7 @@ import io.keplerfs.IndeterminateException;
 import io.keplerfs.Notes;
 import io.keplerfs.PreconditionFailedException;
 import io.keplerfs.PutOptions;
+import io.keplerfs.cluster.register.value.Ledger;
 import io.keplerfs.values.VersionId;
 import java.io.IOException;
 import java.io.InputStream;
@@ -191,6 +192,33 @@ class RacingStepsTest {
         assertThat(root.resolve("b")).hasContent("b");
         Files.writeString(root.resolve("a"), "!", CREATE, APPEND);
         assertThat(root.resolve("a")).hasContent("!");
+    }
+
+    /** Each write with an id of its own takes an entry in the ledger of the target, until that of the copy is dropped. */
+    @ParameterizedTest
+    @CsvSource({"EMBEDDED", "REMOTE"})
+    void theSourceOfADeadMoverIsKeptIfNobodyCanTellThatItWasCopied(Instances.Setup setup) throws IOException {
+        Path root = INSTANCES.begin(setup);
+        put("a", "");
+        crashInMove("delete", "a", "b");
+        long copiedMillis = INSTANCES
+                .bucket
+                .find("b")
+                .orElseThrow()
+                .version()
+                .notBeforeMillis()
+                .orElseThrow();
+
+        for (int write = 1; write <= Ledger.MOST_ENTRIES + 1; write++) {
+            VersionId id = VersionId.notBefore(copiedMillis + write, write);
+            INSTANCES.bucket.put(
+                    "b", "newer".getBytes(UTF_8), PutOptions.defaults().withVersion(id));
+        }
+
+        assertThat(TestFiles.names(root)).containsExactly("a", "b");
+        assertThat(root.resolve("b")).hasContent("newer");
+        Files.writeString(root.resolve("a"), "!", CREATE, APPEND);
+        assertThat(root.resolve("a")).hasContent("a!");
     }
 
     @Test
