@@ -46,7 +46,7 @@ import java.util.Set;
  *
  * <p>A move cannot be atomic if it replaces a directory, or if the notes of its source are full or may not be changed. It needs
  * no room in the quota unless the bucket keeps versions. Where the client takes the single steps, the bucket may exceed its quota
- * by 16 times the size of the file, up to twice the quota. If a put overwrites the source meanwhile, both files stay. If others
+ * by 16 times the size of the file, up to twice the quota. If others
  * access the same names, the target can appear even after the move has failed at a quota. In a move from or to another provider,
  * the JDK deletes the source even if it has changed.
  */
@@ -60,6 +60,10 @@ record FileCopy(Entry source, BucketPath target, boolean replace, Kind kind) {
 
     static void copy(BucketPath from, BucketPath to, List<CopyOption> options) throws IOException {
         allowOnly(options, Set.of(REPLACE_EXISTING, NOFOLLOW_LINKS, COPY_ATTRIBUTES));
+        // An append can follow an edit, but an edit is refused after an append.
+        for (OpenFile writer : from.getFileSystem().writersOf(from)) {
+            writer.storeEditsOf(from);
+        }
         from.getFileSystem().storeAppendsTo(from);
         FileCopy copy = new FileCopy(
                 FileTree.require(from),

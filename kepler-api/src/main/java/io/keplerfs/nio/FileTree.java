@@ -267,10 +267,12 @@ final class FileTree {
     }
 
     private static void deleteWith(List<OpenFile> writers, BucketPath path, boolean mayBeMissing) throws IOException {
-        boolean existed = deleteEntry(path, mayBeMissing);
+        // A node does not tell which file it has deleted, and only the writers of that one end.
+        Optional<Entry> deleted = writers.isEmpty() ? Optional.empty() : deleteIf(path, any -> true);
+        boolean existed = writers.isEmpty() ? deleteEntry(path, mayBeMissing) : deleted.isPresent();
         path.getFileSystem().hints().sawDelete(mayBeMissing, existed);
         List<OpenFile> ended = writers.stream()
-                .filter(writer -> existed || writer.wouldCreate())
+                .filter(writer -> writer.endsWith(deleted.flatMap(Entry::stored)))
                 .toList();
         if (!existed && !path.getFileSystem().reservations().cancel(path.key()) && ended.isEmpty()) {
             throw new NoSuchFileException(path.toString());
@@ -285,9 +287,12 @@ final class FileTree {
                 && files.declinesSlowly()
                 && findFile(path).isEmpty()) {
             Optional<Entry> directory = findDirectory(path);
-            return directory.isPresent() && (tryDelete(directory.get()) || deleteIf(path, any -> true));
+            return directory.isPresent()
+                    && (tryDelete(directory.get())
+                            || deleteIf(path, any -> true).isPresent());
         }
-        return files.offerToNode(path, new PathChange.Delete()).isPresent() || deleteIf(path, any -> true);
+        return files.offerToNode(path, new PathChange.Delete()).isPresent()
+                || deleteIf(path, any -> true).isPresent();
     }
 
     /** Deletes one version of a file or of a marker, beginning with what a lookup has found. Returns false if it is no longer there. */
@@ -299,23 +304,23 @@ final class FileTree {
     }
 
     static boolean deleteVersion(BucketPath path, VersionId version) throws IOException {
-        return deleteIf(path, current -> current.hasVersion(version));
+        return deleteIf(path, current -> current.hasVersion(version)).isPresent();
     }
 
     /**
-     * Returns false if the path names no such entry.
+     * Returns the entry that it has deleted. Empty if the path names no such entry.
      *
      * <p>The marker of its directory is read in parallel with the entry. That answer counts only for an entry that is older than both
      * reads. A newer one may have brought its directory back without a marker.
      */
-    private static boolean deleteIf(BucketPath path, Predicate<Entry> isMeant) throws IOException {
+    private static Optional<Entry> deleteIf(BucketPath path, Predicate<Entry> isMeant) throws IOException {
         Repeats repeats = path.getFileSystem().repeats();
         return repeats.untilWon(path, () -> {
             Instant before = repeats.environment().now().minus(CLOCK_MARGIN);
             Retry.Call<Boolean> wasMarked = ParallelReads.isMarked(path.directory());
             Optional<Entry> entry = findToChange(path).filter(isMeant);
             if (entry.isEmpty()) {
-                return Optional.of(false);
+                return Optional.of(entry);
             }
             // A version that is undeleted comes back with its old time.
             boolean isOlder = entry.get()
@@ -323,7 +328,7 @@ final class FileTree {
                     .filter(file -> !file.versioned() && file.modifiedAt().isBefore(before))
                     .isPresent();
             return (isOlder ? tryDelete(entry.get(), wasMarked) : tryDelete(entry.get()))
-                    ? Optional.of(true)
+                    ? Optional.of(entry)
                     : Optional.empty();
         });
     }

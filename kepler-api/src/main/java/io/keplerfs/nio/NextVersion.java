@@ -181,7 +181,8 @@ record NextVersion(
             if (!request.creates()) {
                 throw gone;
             }
-            return append(draft, toNew);
+            // Somebody may create the file first, with attributes of its own.
+            return append(draft, toNew.withKeptAttributes());
         }
     }
 
@@ -235,7 +236,10 @@ record NextVersion(
 
     /** Describes the version that follows this one. */
     private PutOptions optionsAfter(Optional<FileInfo> current, boolean isWhole) {
-        PutOptions options = isWhole && !addsAttributesTo(current) ? description.withKeptAttributes() : description;
+        PutOptions options = description;
+        if (isWhole) {
+            options = addsAttributesTo(current) ? options.withAddedAttributes() : options.withKeptAttributes();
+        }
         Notes notes = current.map(
                         old -> isWhole ? FileNotes.afterReplacement(old.notes()) : FileNotes.afterChange(old.notes()))
                 .orElseGet(this::lastKnown);
@@ -252,7 +256,7 @@ record NextVersion(
         return options.withContentTypeOf(path.key()).withNotes(completed(notes));
     }
 
-    /** Whether the channel has attributes that no file has taken yet. They must not give way, because they may make the content private. */
+    /** Whether the channel has attributes that no file has taken yet. The commit must not drop them, because they may make the content private. */
     private boolean addsAttributesTo(Optional<FileInfo> current) {
         Map<String, String> found =
                 current.map(FileInfo::notes).orElse(Notes.NONE).pairs();

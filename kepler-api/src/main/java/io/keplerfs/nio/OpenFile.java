@@ -333,10 +333,11 @@ abstract sealed class OpenFile implements Channel permits AppendingFile, Seekabl
         for (OpenFile other : path.getFileSystem().writersOf(path)) {
             if (other != this && other.state.hasChanges() && isCurrent() && other.storeIfCurrent()) {
                 stored.add(other);
-                // An append goes to the next file if somebody has just moved this one.
-                if (!other.request.appends()
-                        || other.seen().map(FileInfo::fileId).equals(seen().map(FileInfo::fileId))) {
-                    reload();
+                // An append goes to the next file if somebody has just moved this one. Any other store has replaced the
+                // version that this channel has.
+                Optional<FileInfo> next = other.seen().filter(file -> !other.request.appends() || hasSeenFileOf(file));
+                if (next.isPresent()) {
+                    adopt(next.get());
                 }
             }
         }
@@ -346,8 +347,23 @@ abstract sealed class OpenFile implements Channel permits AppendingFile, Seekabl
     /** Lets a channel read what its file system has changed right after it has stored the channel's draft. */
     final synchronized void catchUp() throws IOException {
         if (request.reads() && !state.hasChanges()) {
-            reload();
+            Optional<FileInfo> current = findCurrent().filter(this::hasSeenFileOf);
+            if (current.isPresent()) {
+                adopt(current.get());
+            }
         }
+    }
+
+    /** Goes on from a version that another channel has stored, unless this one has changes of its own. */
+    private synchronized void adopt(FileInfo version) throws IOException {
+        if (state.isLinked() && !state.hasChanges()) {
+            goOnFrom(version);
+        }
+    }
+
+    /** Whether a version is of the file that the channel has opened, or stored last. */
+    final boolean hasSeenFileOf(FileInfo version) {
+        return seen().map(FileInfo::fileId).equals(Optional.of(version.fileId()));
     }
 
     /**
@@ -404,9 +420,21 @@ abstract sealed class OpenFile implements Channel permits AppendingFile, Seekabl
     final synchronized boolean storeIfCurrent() throws IOException {
         boolean isCurrent = state.isLinked() && (!state.hasChanges() || isCurrent());
         if (isCurrent && state.hasChanges()) {
+            become(Event.LOCK);
             force();
         }
         return isCurrent;
+    }
+
+    /** Lets a copy have what a channel has changed in a file. A stream, and a draft that replaces or creates its file, stay private. */
+    final synchronized void storeEditsOf(BucketPath name) throws IOException {
+        if (isWriterOf(name)
+                && state == OpenFileState.EDITED
+                && seen.isPresent()
+                && !request.appends()
+                && request.kind() != OpenRequest.Kind.OUTPUT_STREAM) {
+            storeIfCurrent();
+        }
     }
 
     final synchronized void store() throws IOException {
@@ -578,6 +606,19 @@ abstract sealed class OpenFile implements Channel permits AppendingFile, Seekabl
         if (wouldOverwrite && isWriterOf(name)) {
             unlink();
         }
+    }
+
+    /**
+     * Whether a delete of its name ends this writer. One that has opened another file goes on, because that file may have another name by
+     * now. A draft that replaces or creates a file belongs to the name.
+     *
+     * @param deleted empty if the name had no file
+     */
+    final synchronized boolean endsWith(Optional<FileInfo> deleted) {
+        boolean belongsToName = seen.isEmpty() || state == OpenFileState.REPLACING || state == OpenFileState.CREATED;
+        return belongsToName
+                ? deleted.isPresent() || state.hasChanges()
+                : deleted.filter(this::hasSeenFileOf).isPresent();
     }
 
     /** Whether the next store would create the file if the name had none. */

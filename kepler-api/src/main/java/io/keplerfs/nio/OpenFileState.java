@@ -35,7 +35,10 @@ enum OpenFileState {
     enum Event {
         /** The caller has changed the draft. */
         WRITE,
-        /** The channel has got a lock. The condition on the version keeps a holder that loses it from overwriting the next one. */
+        /**
+         * The channel has got a lock, or another call is about to store its draft. The condition on the version keeps a holder that loses
+         * its lock from overwriting the next one, and half of a draft from replacing a complete file.
+         */
         LOCK,
         /** The draft was stored, or was made anew from the current version. */
         SYNC,

@@ -34,6 +34,9 @@ final class SeekableFile extends OpenFile {
 
     private boolean hasTruncated;
 
+    /** The last answer of {@link #size}, or 0. */
+    private long toldBytes;
+
     private volatile boolean ignoresInterrupt;
 
     private SeekableFile(
@@ -123,11 +126,12 @@ final class SeekableFile extends OpenFile {
         requireOpen();
         // A truncation counts the bytes that others have added, so truncate(size()) must count them too.
         boolean looksUp = !request().reads() && state().isLinked() && (!state().hasChanges() || sharesNewFile());
-        return sizeWith(
+        toldBytes = sizeWith(
                 looksUp
                         ? storedSize()
                                 .answer(state().hasChanges() && draft().sizeBytes() > 0, () -> sizeOf(tryFindCurrent()))
                         : 0);
+        return toldBytes;
     }
 
     @Override
@@ -140,7 +144,7 @@ final class SeekableFile extends OpenFile {
         Optional<FileInfo> current = findCurrent();
         if (state().isLinked()
                 && seen().isPresent()
-                && !current.map(FileInfo::fileId).equals(seen().map(FileInfo::fileId))) {
+                && current.filter(this::hasSeenFileOf).isEmpty()) {
             // The file may have grown, and may live on under another name.
             throw refusedTruncation();
         }
@@ -196,7 +200,9 @@ final class SeekableFile extends OpenFile {
             // A later store could not tell these bytes from those that are written after this call.
             discardOnFailure(() -> storedSize().stored(repeats().untilWon(path(), () -> tryCutCurrent(newSize))));
         }
-        boolean keepsWhatItReads = request().reads() && newSize > 0 && newSize == draft().sizeBytes();
+        // A reader has told the size of its own version, and truncate(size()) means to cut nothing.
+        boolean keepsWhatItReads =
+                request().reads() && newSize > 0 && newSize == toldBytes && newSize == draft().sizeBytes();
         if (newSize < draft().sizeBytes()) {
             change(newSize, () -> draft().truncate(newSize));
         } else if (!state().hasChanges() && !keepsWhatItReads && cutsCurrent(newSize)) {
@@ -230,7 +236,7 @@ final class SeekableFile extends OpenFile {
         boolean isAtHand = request().isPlain(seen()) && NewFile.isCalledWithWholeContent();
         boolean isStalled = !isAtHand && nanoTime() - beganNanos >= OverwriteRule.STALLED_AFTER.toNanos();
         boolean hasCut = hasTruncated || sizeOf(seen()) > draft().sizeBytes();
-        OverwriteRule rule = new OverwriteRule(row, isStalled, hasCut);
+        OverwriteRule rule = new OverwriteRule(row, isStalled, hasCut, false);
         // The condition of a store to a new name finds another file by itself.
         boolean looksUp = switch (row) {
             case REPLACE ->

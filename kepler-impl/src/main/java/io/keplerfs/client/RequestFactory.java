@@ -376,6 +376,9 @@ final class RequestFactory {
             if (options.keepsAttributes()) {
                 headers.add(InheritHeader.ATTRIBUTES, "true");
             }
+            if (options.addsAttributes()) {
+                headers.add(InheritHeader.ADDED_ATTRIBUTES, "true");
+            }
             FileHeaders.addMetadata(options.metadata(), headers);
             conditions(headers, options.ifMatch(), options.fencingToken());
             if (options.onlyIfAbsent()) {

@@ -24,7 +24,6 @@ import java.io.IOException;
 import java.io.OutputStream;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
-import java.nio.channels.Channels;
 import java.nio.channels.FileChannel;
 import java.nio.channels.SeekableByteChannel;
 import java.nio.file.CopyOption;
@@ -36,6 +35,7 @@ import java.nio.file.attribute.PosixFileAttributes;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.Collections;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -56,6 +56,9 @@ import org.jspecify.annotations.Nullable;
  */
 final class ModelRun {
     private static final AtomicLong RUNS = new AtomicLong();
+
+    /** More than a sequence writes. */
+    private static final int MOST_BYTES = 1000;
 
     private static final Set<String> STORES = Set.of("put", "join", "append");
 
@@ -246,7 +249,10 @@ final class ModelRun {
             case READ -> {
                 long position = channel.position();
                 try {
-                    return text(Channels.newInputStream(channel.position(0)).readAllBytes());
+                    // Newer JDKs would ask for the size in readAllBytes, after which a truncation to it cuts nothing.
+                    ByteBuffer all = ByteBuffer.allocate(MOST_BYTES);
+                    channel.position(0).read(all);
+                    return text(Arrays.copyOf(all.array(), all.position()));
                 } finally {
                     channel.position(position);
                 }

@@ -36,17 +36,23 @@ import org.jspecify.annotations.Nullable;
  * refused if that changes nothing. A real disk fits the model without any {@link Excuse}.
  */
 final class OpenFilesModel {
-    /** The differences from a disk that the manual names. A wrong result is mended in the product, and gets no entry here. */
+    /**
+     * The differences from a disk that the manual names. A wrong result is mended in the product, and gets no entry here. All but the last
+     * are what a disk gives if the writer opens its file only when it stores.
+     */
     enum Excuse {
+        /** After a rotation, the lines are in the next log. None is lost. */
         APPEND_GOES_BY_NAME,
+        /** A writer that replaces or creates a file stores under its name, although others have moved, replaced or deleted the file. */
         WHOLE_WRITE_GOES_BY_NAME,
-        NEW_FILE_MEETS_ANOTHER,
+        /** Of two overlapping whole writes, the later one stays complete. A disk mixes their bytes. */
         LAST_CLOSE_WINS,
+        /** A whole write replaces what others have appended or edited since its open. If it has stalled, it covers all those bytes. */
         LATE_TRUNCATION_ERASES_CHANGES,
+        /** A copy gets the complete old file while a stream or a whole write is open. A disk gives it half of the new one. */
         COPY_MISSES_OWN_WRITES,
-        READER_CUTS_NOTHING,
-        SCRATCH_FILE_STAYS,
-        DELETE_ENDS_WRITERS_OF_THE_NAME
+        /** A file that others have written or moved outlasts {@code DELETE_ON_CLOSE}. Linux keeps their bytes too, in a new file. */
+        SCRATCH_FILE_STAYS
     }
 
     record Outcome(@Nullable Exception failure, String read) {
@@ -73,6 +79,11 @@ final class OpenFilesModel {
 
         Inode withBytes(String next, boolean whole, int now) {
             return new Inode(next, mode, 0, now, whole ? 0 : now, modeAt, now);
+        }
+
+        /** Under its new name, nobody has edited it yet. */
+        Inode moved() {
+            return new Inode(bytes, mode, time, writtenAt, 0, modeAt, timeAt);
         }
 
         Inode withMode(int next, int now) {
@@ -123,6 +134,15 @@ final class OpenFilesModel {
 
         /** Whether it has left its file, and goes by the name. */
         boolean strayed;
+
+        /** Whether a disk would have had its file under the name, when somebody has moved, replaced or deleted that. */
+        boolean isLate;
+
+        /** Whether somebody else has written or moved its file. */
+        boolean isShared;
+
+        /** Whether a copy has missed its edits, so that they must be refused. */
+        boolean isDoomed;
 
         boolean missedByCopy;
         boolean stalled;
@@ -178,6 +198,9 @@ final class OpenFilesModel {
                     whole,
                     dirty,
                     strayed,
+                    isLate,
+                    isShared,
+                    isDoomed,
                     missedByCopy,
                     pending,
                     views,
@@ -341,6 +364,7 @@ final class OpenFilesModel {
     void mayGoByName(Handle h) {
         if (h.inode >= 0 && h.inode != names[h.name] && (h.has(APPEND) ? !h.cuts() : h.whole) && may()) {
             excuse(h.whole ? Excuse.WHOLE_WRITE_GOES_BY_NAME : Excuse.APPEND_GOES_BY_NAME);
+            h.isDoomed = false;
             h.inode = -1;
             h.strayed = true;
         }
@@ -351,9 +375,12 @@ final class OpenFilesModel {
             return;
         }
         boolean isOther = h.inode < 0 && names[h.name] >= 0;
+        boolean isEdit = !h.whole && (h.inode >= 0 || isOther) && !(h.has(CREATE_NEW) && h.has(TRUNCATE_EXISTING));
         if (h.inode < 0) {
             bind(h);
         }
+        require(!h.isDoomed || !hasName(h.inode));
+        share(h.inode, h);
         Inode old = get(h.inode);
         String bytes = h.over(h.whole ? "" : old.bytes);
         boolean isOvertaken = h.whole && hasName(h.inode) && (isOther || old.writtenAt > h.openedAt);
@@ -367,12 +394,13 @@ final class OpenFilesModel {
             for (int i = 0; i < Math.min(bytes.length(), old.bytes.length()); i++) {
                 require(bytes.charAt(i) != '.' || old.bytes.charAt(i) == '.');
             }
+            require(!(h.stalled && old.editedAt > h.openedAt && old.bytes.length() > bytes.length()));
             excuse(old.editedAt > h.openedAt ? Excuse.LATE_TRUNCATION_ERASES_CHANGES : Excuse.LAST_CLOSE_WINS);
         }
         boolean keepsTime = old.time != h.time && (old.timeAt > h.wroteAt || bytes.equals(old.bytes)) && may();
         inodes.set(
                 h.inode,
-                (bytes.equals(old.bytes) && !h.whole ? old : old.withBytes(bytes, h.whole, now))
+                (bytes.equals(old.bytes) && !h.whole ? old : old.withBytes(bytes, !isEdit, now))
                         .withTime(keepsTime ? old.time : h.time, now));
         h.pending = List.of();
         h.views = Set.of();
@@ -387,13 +415,23 @@ final class OpenFilesModel {
             names[h.name] = add(Inode.EMPTY.withMode(mode, 0));
         } else if (!h.strayed) {
             require(!h.has(CREATE_NEW));
-            excuse(Excuse.NEW_FILE_MEETS_ANOTHER);
+        }
+        if (h.isLate && !h.strayed) {
+            excuse(Excuse.WHOLE_WRITE_GOES_BY_NAME);
         }
         h.inode = names[h.name];
         h.foreignBytes = get(h.inode).bytes.length();
         if (h.modeAt > get(h.inode).modeAt && (!h.strayed || may())) {
             inodes.set(h.inode, get(h.inode).withMode(h.mode, h.modeAt));
         }
+    }
+
+    void share(int inode, @Nullable Handle writer) {
+        handles.values().forEach(h -> h.isShared |= h.inode == inode && !h.equals(writer));
+    }
+
+    void overtakeUnborn(int name) {
+        handles.values().forEach(h -> h.isLate |= h.name == name && h.inode < 0);
     }
 
     void change(Handle h, Edit edit) {
@@ -447,16 +485,11 @@ final class OpenFilesModel {
             require(!(h.strayed && size < stored.length() && (h.inode < 0 || size < h.foreignBytes))
                     && !(h.missedByCopy && size == 0));
         }
-        if (h.has(READ)
-                && size > 0
-                && size < stored.length()
-                && h.views.stream().anyMatch(view -> view.length() == size)
-                && may()) {
-            excuse(Excuse.READER_CUTS_NOTHING);
-        } else if (!(h.has(APPEND) && h.inode < 0) && may()) {
+        if (!(h.has(APPEND) && h.inode < 0) && may()) {
             change(h, new Edit(size, null));
         } else {
             if (size < stored.length()) {
+                share(inode, h);
                 inodes.set(inode, get(inode).withBytes(stored.substring(0, size), false, now));
             }
             h.pending = h.has(APPEND)
@@ -479,7 +512,7 @@ final class OpenFilesModel {
     void end(Handle h) {
         for (int name = 0; name < NAMES; name++) {
             if (h.has(DELETE_ON_CLOSE) && h.inode >= 0 && names[name] == h.inode) {
-                if (may()) {
+                if (h.isShared && may()) {
                     excuse(Excuse.SCRATCH_FILE_STAYS);
                 } else {
                     names[name] = -1;
@@ -513,6 +546,9 @@ final class OpenFilesModel {
         switch (step.op()) {
             case OPEN -> open(step);
             case MOVE -> {
+                overtakeUnborn(name);
+                handles.values().forEach(h -> h.isShared |= h.inode == inode && !writers.contains(h));
+                inodes.set(inode, get(inode).moved());
                 replace(step.fs(), step.to(), inode);
                 names[name] = -1;
                 for (Handle h : writers) {
@@ -524,22 +560,19 @@ final class OpenFilesModel {
             }
             case COPY -> {
                 for (Handle h : writers) {
-                    if (h.dirty) {
+                    boolean isPrivate = h.whole || h.inode < 0 || h.has(DELETE_ON_CLOSE) || h.open.api() == Api.STREAM;
+                    if (h.dirty && isPrivate) {
                         excuse(Excuse.COPY_MISSES_OWN_WRITES);
                     }
+                    h.isDoomed |= h.dirty && !isPrivate;
                     h.missedByCopy = !h.over("").isEmpty();
                 }
-                Inode copy = get(inode).withTime(step.number() == 2 ? get(inode).time : 0, now);
+                Inode copy = get(inode).moved().withTime(step.number() == 2 ? get(inode).time : 0, now);
                 replace(step.fs(), step.to(), add(copy.mode < 0 ? copy : copy.withMode(copy.mode, now)));
             }
             case DELETE -> {
-                unborn(step.fs(), name).forEach(h -> h.inode = add(Inode.EMPTY));
-                for (Handle h : own(step.fs(), name)) {
-                    if (inode >= 0 && h.inode != inode && hasName(h.inode) && may()) {
-                        excuse(Excuse.DELETE_ENDS_WRITERS_OF_THE_NAME);
-                        h.inode = add(get(h.inode));
-                    }
-                }
+                unborn(step.fs(), name).stream().filter(h -> !h.has(APPEND)).forEach(h -> h.inode = add(Inode.EMPTY));
+                overtakeUnborn(name);
                 names[name] = -1;
             }
             case CHMOD -> {
@@ -561,6 +594,10 @@ final class OpenFilesModel {
                 if (inode < 0 || step.op() == Op.PUT) {
                     names[name] = add(Inode.EMPTY);
                 }
+                if (step.op() == Op.PUT) {
+                    overtakeUnborn(name);
+                }
+                share(names[name], null);
                 boolean whole = step.op() != Op.APPEND_FILE;
                 inodes.set(
                         names[name],
@@ -575,11 +612,15 @@ final class OpenFilesModel {
                 h.inode = add(Inode.EMPTY);
             }
         }
+        overtakeUnborn(name);
         names[name] = inode;
     }
 
     void open(FileCall step) {
         Handle h = new Handle(step);
+        if (h.has(CREATE_NEW)) {
+            overtakeUnborn(step.name());
+        }
         handles.put(step.slot(), h);
         h.name = step.name();
         h.inode = names[h.name];

@@ -1,5 +1,8 @@
 package io.keplerfs.nio;
 
+import static java.util.function.Function.identity;
+import static java.util.stream.Collectors.counting;
+import static java.util.stream.Collectors.groupingBy;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.keplerfs.nio.ModelRun.Result;
@@ -8,6 +11,7 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.TreeMap;
 import java.util.function.Supplier;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -52,9 +56,14 @@ class OpenFilesModelTest {
         INSTANCES.begin(Instances.Setup.EMBEDDED);
         int sequences = Integer.parseInt(System.getProperty("sequences"));
 
-        assertThat(judge(sequences, () -> new ModelRun(INSTANCES.bucket, true)))
-                .filteredOn(world -> world.refusals > 0)
-                .hasSizeLessThanOrEqualTo(sequences * 2 / 5);
+        List<OpenFilesModel> worlds = judge(sequences, () -> new ModelRun(INSTANCES.bucket, true));
+
+        System.out.println("sequences without an excuse: "
+                + worlds.stream().filter(world -> world.excuses.isEmpty()).count() + ", with: "
+                + worlds.stream()
+                        .flatMap(world -> world.excuses.stream())
+                        .collect(groupingBy(identity(), TreeMap::new, counting())));
+        assertThat(worlds).filteredOn(world -> world.refusals > 0).hasSizeLessThanOrEqualTo(sequences * 2 / 5);
     }
 
     private static List<OpenFilesModel> judge(int sequences, Supplier<ModelRun> runs) {

@@ -95,7 +95,7 @@ class OverwriteRuleTest {
                     return call.run();
                 })
                 .resolve("f");
-        byte[] own = "own".getBytes(UTF_8);
+        byte[] own = "longer than all appends".getBytes(UTF_8);
 
         assertThatThrownBy(() -> {
                     if (isCopy) {

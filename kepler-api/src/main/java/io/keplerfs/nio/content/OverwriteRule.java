@@ -1,6 +1,7 @@
 package io.keplerfs.nio.content;
 
 import io.keplerfs.FileInfo;
+import io.keplerfs.inner.MoveClaim;
 import io.keplerfs.nio.protocol.FileNotes;
 import java.io.IOException;
 import java.time.Duration;
@@ -13,7 +14,8 @@ import java.util.Optional;
  * <pre>
  * row      of                                       if somebody has changed the name
  * append   APPEND                                   adds to whichever file has the name, so it needs no verdict
- * replace  the first store after TRUNCATE_EXISTING  wins, unless a hole covers the other's bytes or it is a stalled fragment
+ * replace  the first store after TRUNCATE_EXISTING  wins, unless a hole covers the other's bytes. A stalled one does not replace its
+ *                                                   retry, and does not cut off what others have appended or edited
  * create   a plain writer of a new file             writes over the start of that file, or is refused
  * edit     all others                               is refused
  * </pre>
@@ -23,15 +25,17 @@ import java.util.Optional;
  * <ol>
  *   <li>An appender truncates only the log that it has opened or begun ({@code AppendingFile}).
  *   <li>A store keeps the attributes of the file that it finds, or else those that the channel knew last ({@code NextVersion}).
- *   <li>A file system stores its own appended bytes before it reads or copies their file ({@code BucketFileSystem.storeAppendsTo}).
- *   <li>Its move takes its writers along, and its delete discards their drafts, except those of copies. A name is missing unless it has
- *       a file, or a draft that would create one ({@code OpenFile.wouldCreate}).
+ *   <li>A file system stores its own appended bytes before it reads or copies their file ({@code BucketFileSystem.storeAppendsTo}),
+ *       and the edits of its channels before a copy ({@code OpenFile.storeEditsOf}).
+ *   <li>Its move takes its writers along, and its delete discards their drafts, except those of copies ({@code OpenFile.endsWith}).
+ *       A name is missing unless it has a file, or a draft that would create one ({@code OpenFile.wouldCreate}).
  * </ol>
  *
  * @param isStalled whether the writer may have given up halfway, and its retry may have overtaken it
  * @param hasCut whether the writer has asked to remove bytes beyond the end of its draft
+ * @param isCopy whether the store ends a copy that replaces. Such a copy is one call, so it may take effect after all changes beside it
  */
-public record OverwriteRule(Row row, boolean isStalled, boolean hasCut) {
+public record OverwriteRule(Row row, boolean isStalled, boolean hasCut, boolean isCopy) {
     /** A sender rarely tries again sooner. A quicker writer saves the condition, which costs a round trip. */
     public static final Duration STALLED_AFTER = Duration.ofSeconds(2);
 
@@ -70,11 +74,21 @@ public record OverwriteRule(Row row, boolean isStalled, boolean hasCut) {
     }
 
     private Verdict replace(Draft draft, FileInfo other) throws IOException {
-        if (!isStalled || FileNotes.isFragment(other) || !draft.isBeginningOf(other)) {
+        if (!isStalled || FileNotes.isFragment(other)) {
             return Verdict.STORE;
+        } else if (!draft.isBeginningOf(other)) {
+            // On a disk, the open has emptied the file, and what others have written beyond the draft since then stays.
+            return !isCopy && isChangedInPlace(other) && other.sizeBytes() > draft.sizeBytes()
+                    ? Verdict.REFUSE
+                    : Verdict.STORE;
         }
         // The file may be the old one with an append. Its writer must then not take the old bytes for removed.
         return hasCut ? Verdict.REFUSE : Verdict.KEEP;
+    }
+
+    /** Whether an append or an edit has made this version. */
+    private static boolean isChangedInPlace(FileInfo file) {
+        return !file.fileId().equals(file.version()) && MoveClaim.behind(file).isEmpty();
     }
 
     private static Verdict create(Draft draft, FileInfo other) throws IOException {

@@ -8,5 +8,8 @@ public final class InheritHeader {
     /** Carries {@link io.keplerfs.PutOptions#keepsAttributes}. A gateway of the last release ignores it. */
     public static final String ATTRIBUTES = "X-Kepler-Keep-Attributes";
 
+    /** Carries {@link io.keplerfs.PutOptions#addsAttributes}. A gateway of the last release ignores it. */
+    public static final String ADDED_ATTRIBUTES = "X-Kepler-Add-Attributes";
+
     private InheritHeader() {}
 }

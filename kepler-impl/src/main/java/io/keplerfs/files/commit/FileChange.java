@@ -29,7 +29,9 @@ public sealed interface FileChange {
         /** A restore writes a version that its cluster had written while the bucket kept versions. */
         RESTORED_VERSION,
         /** A restore writes a version that the next one without versioning replaces. */
-        RESTORED_FILE;
+        RESTORED_FILE,
+        /** As {@link #REWRITE}, but the file also gets those attributes of the write that it lacks. */
+        REWRITE_WITH_ATTRIBUTES;
 
         public boolean isRestore() {
             return this == RESTORED_VERSION || this == RESTORED_FILE;
@@ -42,6 +44,8 @@ public sealed interface FileChange {
                 return PATCH;
             } else if (put.options().keepsAttributes()) {
                 return REWRITE;
+            } else if (put.options().addsAttributes()) {
+                return REWRITE_WITH_ATTRIBUTES;
             }
             return put.call().demand.kind() == Demand.Kind.JOIN ? STORED_FILES : CALLER;
         }

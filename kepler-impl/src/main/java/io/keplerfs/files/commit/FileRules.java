@@ -222,6 +222,8 @@ public final class FileRules {
                     .withFile(state.level.has(FormatLevel.SEVEN) ? patched.fileId() : VersionId.NONE);
         } else if (write.origin() == FileChange.Origin.REWRITE && file.isPresent()) {
             manifest = manifest.withNotes(afterRewrite(file.get().manifest().notes(), manifest.notes()));
+        } else if (write.origin() == FileChange.Origin.REWRITE_WITH_ATTRIBUTES && file.isPresent()) {
+            manifest = manifest.withNotes(withAttributesOf(file.get().manifest().notes(), manifest.notes()));
         }
         return new Next(history.with(new StoredVersion(write.id(), versioned, manifest)));
     }
@@ -262,7 +264,7 @@ public final class FileRules {
         return withAttributesOf(present, new Notes(sent.tag(), others, sent.hold()));
     }
 
-    /** A file system sets attributes by changes of notes. Those in a store are only what it has read, and count if the file lacks them. */
+    /** A file system sets attributes by changes of notes. Those in a store may be outdated, and count only if the file lacks them. */
     private static Notes withAttributesOf(Notes present, Notes sent) throws InvalidRequestException {
         Map<String, String> pairs = new HashMap<>(sent.pairs());
         pairs.putAll(Maps.filterKeys(present.pairs(), AttributeNotes.OF_FILE::contains));

@@ -1,5 +1,6 @@
 package io.keplerfs.files.write;
 
+import com.google.common.collect.Maps;
 import io.keplerfs.FileInfo;
 import io.keplerfs.Notes;
 import io.keplerfs.PutOptions;
@@ -9,6 +10,7 @@ import io.keplerfs.files.context.WriteCondition;
 import io.keplerfs.files.format.StoredVersion;
 import io.keplerfs.inner.AppendDescription;
 import io.keplerfs.spi.RegisterKey;
+import io.keplerfs.text.AttributeNotes;
 import io.keplerfs.values.VersionId;
 import java.util.Optional;
 
@@ -43,7 +45,15 @@ final class AppendOptions {
             return asked.notesAtEnd().map(stored::withNotesAtEnd).orElse(stored);
         }
         Optional<FileInfo> old = base.map(version -> version.info(key));
+        Notes added = asked.keepsAttributes() && old.isPresent() ? withoutAttributes(asked.notes()) : asked.notes();
         return AppendDescription.describe(options.withInheritance(), old, key.key(), asked)
-                .withNotes(AppendDescription.notes(old, asked.notes()));
+                .withNotes(AppendDescription.notes(old, added));
+    }
+
+    private static Notes withoutAttributes(Notes notes) {
+        return new Notes(
+                notes.tag(),
+                Maps.filterKeys(notes.pairs(), name -> !AttributeNotes.OF_FILE.contains(name)),
+                notes.hold());
     }
 }

@@ -215,6 +215,7 @@ public final class PartCompletion {
         VersionId own = given.version().orElseThrow();
         options = given.inherits() ? options.withInheritance() : options;
         options = given.keepsAttributes() ? options.withKeptAttributes() : options;
+        options = given.addsAttributes() ? options.withAddedAttributes() : options;
         if (given.restoredDate().isPresent()) {
             options = options.withRestored(given.restoredDate().get(), given.restoredAsVersioned());
         }

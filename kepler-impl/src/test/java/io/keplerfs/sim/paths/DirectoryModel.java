@@ -193,12 +193,16 @@ final class DirectoryModel {
         return closing(open, state -> end(state, OK));
     }
 
-    /** The last writer that truncates wins. */
+    /** The last writer that truncates wins. A stalled one is refused if it would cut off what others have added. */
     List<Rule> closeReplacing(Call open, Call call, String content) {
-        return closing(
-                open,
-                state -> unlessOvertaken(
-                        state, open, put(overwriteByPut(state, open.name), open.name, new File(call.number, content))));
+        return closing(open, state -> {
+            File now = state.file(open.name);
+            boolean cutsOthers =
+                    now != null && !isCurrent(state, open) && now.content().length() > content.length();
+            List<Next> stored = put(overwriteByPut(state, open.name), open.name, new File(call.number, content));
+            return either(
+                    unlessOvertaken(state, open, stored), cutsOthers ? by(SECOND_WRITER, end(state, CONFLICT)) : NONE);
+        });
     }
 
     List<Rule> closeNew(Call open, Call call, String content) {
