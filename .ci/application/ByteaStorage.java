@@ -1,3 +1,4 @@
+import com.zaxxer.hikari.HikariConfig;
 import com.zaxxer.hikari.HikariDataSource;
 import java.io.ByteArrayInputStream;
 import java.io.InputStream;
@@ -15,10 +16,11 @@ import org.springframework.transaction.support.TransactionTemplate;
  */
 record ByteaStorage(HikariDataSource pool, JdbcTemplate sql, TransactionOperations puts) implements Storage {
     static ByteaStorage connect(String address, boolean hasTransactions) {
-        HikariDataSource pool = new HikariDataSource();
-        pool.setJdbcUrl("jdbc:postgresql://" + address + "/postgres?user=postgres");
-        pool.setMaximumPoolSize(CONNECTIONS);
-        pool.setMinimumIdle(CONNECTIONS / 4);
+        HikariConfig settings = new HikariConfig();
+        settings.setJdbcUrl("jdbc:postgresql://" + address + "/postgres?user=postgres");
+        settings.setMaximumPoolSize(CONNECTIONS);
+        settings.setMinimumIdle(CONNECTIONS / 4);
+        HikariDataSource pool = new HikariDataSource(settings);
         return new ByteaStorage(
                 pool,
                 new JdbcTemplate(pool),

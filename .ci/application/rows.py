@@ -54,6 +54,7 @@ ROWS = [
     row('remote-put', 'Remote client: `put`', PUT, 'remote', 'PostgreSQL', of(SMALL, goal=0.5), of(LARGE, peer='MinIO')),
     row('remote-get', 'Remote client: `open`', GET, 'remote', 'PostgreSQL', of(SMALL, goal=0.5), of(LARGE)),
     row('remote-list', 'Remote client: `list`', LIST, 'remote', 'PostgreSQL', FEW, MANY),
+    row('remote-move', 'Remote client: `move`', MOVE, 'remote', 'PostgreSQL', of(SMALL), of(MEDIUM)),
 
     row('path-write', 'Paths: `Files.write`', PUT, 'paths', 'disk', of(SMALL), of(LARGE)),
     row('path-read', 'Paths: `Files.newInputStream`', GET, 'paths', 'disk', of(SMALL), of(LARGE)),
@@ -68,11 +69,18 @@ ROWS = [
     row('s3-put', 'S3: PutObject', PUT, 'S3', 'MinIO', of(SMALL), of(LARGE, goal=1)),
     row('s3-get', 'S3: GetObject', GET, 'S3', 'MinIO', MANY, of(LARGE)),
     row('s3-list', 'S3: ListObjectsV2', LIST, 'S3', 'MinIO', FEW, MANY),
+    row('s3-multipart', 'S3: an upload in parts of 8 MiB', Calls('PUT_IN_PARTS', threads=1), 'S3', 'MinIO', of(12 * MB, goal=1), of(50 * MB, goal=1)),
 
     row('start', 'The start of a JVM and its node', Start(), OWN, 'PostgreSQL', FEW, of(SMALL, 24_000), unit='s'),
+    *(row(f'first-{verb}', f'The {verb}s in the first ten seconds of a JVM', FirstSeconds(), OWN, 'PostgreSQL', of(SMALL, goal=goal), of(MEDIUM),
+          figure=verb) for verb, goal in [('put', 0.38), ('get', 0.48)]),
+    *(row(verb, f'The {verb} of a fourth node', JoinAndDrain(), OWN, 'rclone', of(SMALL, 2400), of(MB, 120), figure=verb, unit='s')
+      for verb in ['join', 'drain']),
     row('sweep', 'A sweep that moves the files to the trash', Sweep(), OWN, 'PostgreSQL', of(SMALL, 2400), of(MEDIUM, 1200), figure='time', unit='s'),
     row('sweep-p99', 'The p99 of puts during that sweep', Sweep(), OWN, 'no sweep', of(SMALL, 2400, goal=0.5), of(MEDIUM, 1200, goal=0.5),
         figure='p99', unit='ms'),
     row('backup', 'The first backup, 20 ms away', Backup(), OWN, 'rclone', of(SMALL, 4800, goal=1), of(5 * MB, 48, goal=1), unit='s'),
-    row('warm-restore', 'The restore of an application in a warm JVM, 20 ms away', Restore(), 'warm JVM', 'rclone', of(SMALL, 4800), of(5 * MB, 48), unit='s'),
+    row('restore', 'The restore of an application, 20 ms away', Restore(), OWN, 'rclone', of(SMALL, 4800, goal=0.8), of(5 * MB, 48, goal=0.8), unit='s'),
+    row('warm-restore', 'The same in a warm JVM', Restore(), 'warm JVM', 'rclone', of(SMALL, 4800), of(5 * MB, 48), unit='s'),
+    row('saved-put', 'Puts on temporary disks, whose backup is 50 ms away', SavedPuts(), 'temporary disks', 'direct puts', of(SMALL), of(MB)),
 ]

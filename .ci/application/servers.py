@@ -19,6 +19,7 @@ SOURCES = Path(__file__).resolve().parent
 rivals = types.SimpleNamespace(**runpy.run_path(str(SOURCES.parent / 'rivals')))
 links, HOST, INSTANCES = rivals.links, rivals.HOST, rivals.NODES
 LOOPBACK = '127.0.0.1'
+INSTALLATION = Path(os.environ.get('XDG_CACHE_HOME') or Path.home() / '.cache') / 'keplerfs-ci/command-line'
 TICKS_PER_SECOND = os.sysconf('SC_CLK_TCK')
 
 # A side is one way to keep files. Its places are those of Instance.java, one for each JVM of its application.
@@ -30,7 +31,7 @@ class Failure(Exception):
 
 
 def output_of(*command, **options):
-    done = subprocess.run(command, text=True, capture_output=True, **options)
+    done = subprocess.run(command, text=True, stdin=subprocess.DEVNULL, capture_output=True, **options)
     if done.returncode:
         raise Failure(f'{" ".join(map(str, command))} has failed: {done.stdout[-1000:]}{done.stderr[-1000:]}')
     return done.stdout
@@ -314,7 +315,7 @@ class Site:
         self.network, self.home, self.options = network, network.home, options
         self.random, self.stores, self.applications, self.stored_files = random.Random(options.seed), {}, {}, {}
         self.variables = dict(PATH=os.environ['PATH'], HOME=str(self.home), AWS_EC2_METADATA_DISABLED='true',
-                              AWS_ACCESS_KEY_ID=rivals.KEY, AWS_SECRET_ACCESS_KEY=rivals.SECRET)
+                              AWS_ACCESS_KEY_ID=rivals.KEY, AWS_SECRET_ACCESS_KEY=rivals.SECRET, KEPLER_CACHE_DIR=str(INSTALLATION / 'cache'))
         self.free_at_start = self.free_bytes()
 
     def prepare(self):
@@ -364,16 +365,17 @@ class Site:
 
     @functools.cached_property
     def launcher(self):
-        """The command `kepler` as its archive installs it, with its class archive."""
+        """The command `kepler` as its archive installs it. It outlasts the run, so only the first run with a jar makes the class archive."""
         if not self.options.jar.is_file():
             raise Failure(f'{self.options.jar} is no file')
         sources = links.REPOSITORY / 'kepler-examples/src/main'
-        for folder, file in dict(bin=sources / 'archive/bin/kepler', conf=sources / 'resources/io/keplerfs/cli/daemon/kepler.options',
-                                 lib=self.options.jar).items():
-            (self.home / 'cli' / folder).mkdir(parents=True, exist_ok=True)
-            shutil.copy(file, self.home / 'cli' / folder / ('kepler.jar' if folder == 'lib' else file.name))
-        output_of('sh', self.home / 'cli/bin/kepler', 'prepare', env=self.variables)
-        return self.home / 'cli/bin/kepler'
+        for name, file in {'bin/kepler': sources / 'archive/bin/kepler', 'lib/kepler.jar': self.options.jar,
+                           'conf/kepler.options': sources / 'resources/io/keplerfs/cli/daemon/kepler.options'}.items():
+            (INSTALLATION / name).parent.mkdir(parents=True, exist_ok=True)
+            shutil.copy2(file, INSTALLATION / name)
+        output_of('sh', INSTALLATION / 'bin/kepler', 'prepare', env=self.variables)
+        links.report('the class archive of the command line is ready')
+        return INSTALLATION / 'bin/kepler'
 
     def command(self, *arguments):
         return output_of('sh', self.launcher, *arguments, cwd=self.home, env=self.variables | dict(
