@@ -1,5 +1,6 @@
 package io.keplerfs.backup.config;
 
+import io.keplerfs.Bucket;
 import io.keplerfs.KeplerCluster;
 import io.keplerfs.KeplerException;
 import io.keplerfs.Waiting;
@@ -47,8 +48,11 @@ public record SavedKeys(List<AccessKeys.Created> keys, List<String> removedIds) 
 
     /** Gives the cluster of a node the keys that it lacks, and marks the removed ones. */
     public void restoreInto(KeplerCluster cluster) throws KeplerException {
-        for (String id : removedIds) {
-            SystemBucket.create(cluster).put(AppliedMarks.ofKey(id), new byte[0]);
+        if (!removedIds.isEmpty()) {
+            Bucket system = SystemBucket.create(cluster);
+            for (String id : removedIds) {
+                system.put(AppliedMarks.ofKey(id), new byte[0]);
+            }
         }
         AccessKeys stored = ClusterAdmin.of(cluster).accessKeys();
         Set<String> present = idsOf(stored.export());
