@@ -29,6 +29,7 @@ import software.amazon.awssdk.services.s3.S3Client;
 import software.amazon.awssdk.services.s3.model.DeleteObjectResponse;
 import software.amazon.awssdk.services.s3.model.ObjectIdentifier;
 import software.amazon.awssdk.services.s3.model.PutObjectResponse;
+import software.amazon.awssdk.services.s3.model.Tagging;
 
 /** Turns the first answer of a call into the error of a proxy, so that the AWS SDK repeats a write that has happened. */
 @Tag("long")
@@ -133,6 +134,43 @@ class SdkRetriesTest {
                         .deleted())
                 .hasSize(1);
         assertThat(content()).isEqualTo("later");
+    }
+
+    @Test
+    void aChangeOfTagsLeavesLaterTagsAlone() throws IOException {
+        writeLater();
+
+        meanwhile.set(
+                () -> client.putObjectTagging(put -> put.bucket(BUCKET).key(KEY).tagging(tagged("later"))));
+        client.putObjectTagging(put -> put.bucket(BUCKET).key(KEY).tagging(tagged("first")));
+        assertThat(client.getObjectTagging(of -> of.bucket(BUCKET).key(KEY)).tagSet())
+                .isEqualTo(tagged("later").tagSet());
+
+        meanwhile.set(() -> client.putBucketTagging(put -> put.bucket(BUCKET).tagging(tagged("later"))));
+        client.putBucketTagging(put -> put.bucket(BUCKET).tagging(tagged("first")));
+        assertThat(client.getBucketTagging(of -> of.bucket(BUCKET)).tagSet())
+                .isEqualTo(tagged("later").tagSet());
+    }
+
+    private static Tagging tagged(String state) {
+        return Tagging.builder()
+                .tagSet(software.amazon.awssdk.services.s3.model.Tag.builder()
+                        .key("state")
+                        .value(state)
+                        .build())
+                .build();
+    }
+
+    @Test
+    void aBucketIsCreatedAndDeletedOnce() {
+        meanwhile.set(() -> client.deleteBucket(of -> of.bucket("brief")));
+        client.createBucket(of -> of.bucket("brief"));
+        assertThat(client.listBuckets().buckets()).hasSize(1);
+
+        client.createBucket(of -> of.bucket("brief"));
+        meanwhile.set(() -> client.createBucket(of -> of.bucket("brief")));
+        client.deleteBucket(of -> of.bucket("brief"));
+        assertThat(client.listBuckets().buckets()).hasSize(2);
     }
 
     @Test

@@ -30,13 +30,13 @@ record RemoteClusterKeys(RequestFactory requests, GatewayClient client) implemen
     @Override
     public void use(String fingerprint) throws IOException {
         client.sendToOne(
-                requests.write("use a cluster secret", requests.call("PUT", ApiUrls.secret(fingerprint))), KEYS::read);
+                requests.change("use a cluster secret", requests.call("PUT", ApiUrls.secret(fingerprint))), KEYS::read);
     }
 
     @Override
     public void remove(String fingerprint) throws IOException {
         client.sendToOne(
-                requests.write("remove a cluster secret", requests.call("DELETE", ApiUrls.secret(fingerprint))),
+                requests.change("remove a cluster secret", requests.call("DELETE", ApiUrls.secret(fingerprint))),
                 KEYS::read);
     }
 

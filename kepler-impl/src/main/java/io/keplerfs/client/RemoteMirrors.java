@@ -28,7 +28,7 @@ record RemoteMirrors(RequestFactory requests, GatewayClient client) implements M
     @Override
     public CompletableFuture<FollowerStatus> addAsync(String bucket, String target, MirrorOptions options) {
         return client.write(
-                () -> requests.write(
+                () -> requests.change(
                         "add a mirror of " + bucket,
                         requests.call("PUT", ApiUrls.mirror(bucket, target, ""), MirrorJson.OPTIONS.tree(options))),
                 as(MirrorJson.FOLLOWER));
@@ -37,7 +37,7 @@ record RemoteMirrors(RequestFactory requests, GatewayClient client) implements M
     @Override
     public CompletableFuture<FollowerStatus> addWebhookAsync(String bucket, String target, List<EventFilter> filters) {
         return client.write(
-                () -> requests.write(
+                () -> requests.change(
                         "add a webhook of " + bucket,
                         requests.call(
                                 "PUT", ApiUrls.mirror(bucket, target, "/webhook"), MirrorJson.FILTERS.tree(filters))),
@@ -47,7 +47,7 @@ record RemoteMirrors(RequestFactory requests, GatewayClient client) implements M
     @Override
     public CompletableFuture<FollowerStatus> importRuleAsync(String bucket, String target, Rule rule) {
         return client.write(
-                () -> requests.write(
+                () -> requests.change(
                         "add a " + rule.kind().word() + " of " + bucket,
                         requests.call("PUT", ApiUrls.mirror(bucket, target, "/rule"), MirrorJson.RULE.tree(rule))),
                 as(MirrorJson.FOLLOWER));
@@ -86,7 +86,7 @@ record RemoteMirrors(RequestFactory requests, GatewayClient client) implements M
     @Override
     public CompletableFuture<Boolean> removeAsync(String bucket, String target) {
         return client.write(
-                () -> requests.write(
+                () -> requests.change(
                         "remove the mirror of " + bucket, requests.call("DELETE", ApiUrls.mirror(bucket, target, ""))),
                 as(MirrorJson.REMOVED));
     }

@@ -35,7 +35,9 @@ record RemotePartUploads(RemoteBucket bucket, RequestFactory requests, GatewayCl
         PutOptions atBeginning = options.withNotes(options.notes());
         String what = "begin an upload of " + bucket.name() + "/" + key;
         return client.async(() -> {
-            Request begin = requests.post(what, () -> ApiUrls.upload(bucket.name(), key), body, atBeginning)
+            client.learnTime();
+            Request begin = requests.post(
+                            what, () -> ApiUrls.upload(bucket.name(), key), body, requests.withOwnId(atBeginning))
                     .http();
             // It is repeated like a read. An upload whose id was lost has no parts, and expires.
             return get(

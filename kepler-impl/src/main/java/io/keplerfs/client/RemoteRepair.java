@@ -46,12 +46,12 @@ record RemoteRepair(RequestFactory requests, GatewayClient client)
     }
 
     private CompletableFuture<RepairReport> command(RepairJob job, String command, List<NodeId> nodes) {
-        return client.fetch(() -> requests.repairCommand(job, command, nodes), as(ClusterJson.REPAIR));
+        return client.write(() -> requests.repairCommand(job, command, nodes), as(ClusterJson.REPAIR));
     }
 
     @Override
     public CompletableFuture<RepairReport> throttleAsync(long bytesPerSecond, List<NodeId> nodes) {
-        return client.fetch(() -> requests.throttle(bytesPerSecond, nodes), as(ClusterJson.REPAIR));
+        return client.write(() -> requests.throttle(bytesPerSecond, nodes), as(ClusterJson.REPAIR));
     }
 
     @Override

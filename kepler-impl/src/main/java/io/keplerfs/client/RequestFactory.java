@@ -107,29 +107,28 @@ final class RequestFactory {
         HttpUrl.Builder url = ApiUrls.path("v1/cluster/force-view").newBuilder();
         parameter(url, "survivors", commaSeparated(survivors));
         parameter(url, "accept-data-loss", "true");
-        Request request = request(url.build()).post(RequestBody.EMPTY).build();
-        return GatewayRequest.write("force a view", request, newVersion(), false, VIEW_TIMEOUT);
+        return change("force a view", call("POST", url.build()), false, VIEW_TIMEOUT);
     }
 
     GatewayRequest changeView(String what, Request.Builder request) {
-        return GatewayRequest.write(what, request.build(), newVersion(), true, VIEW_TIMEOUT);
+        return change(what, request, true, VIEW_TIMEOUT);
     }
 
     GatewayRequest changeMirror(String bucket, String target, String operation) throws InvalidRequestException {
         HttpUrl url = ApiUrls.mirror(bucket, target, "/" + operation);
-        return write(operation + " the mirror of " + bucket, call("POST", url));
+        return change(operation + " the mirror of " + bucket, call("POST", url));
     }
 
     GatewayRequest restartMirror(String bucket, String target, Mirrors.Start from) throws InvalidRequestException {
         HttpUrl.Builder url = ApiUrls.mirror(bucket, target, "/restart").newBuilder();
         parameter(url, "from", from.name().toLowerCase(Locale.ROOT));
-        return write("restart the mirror of " + bucket, call("POST", url.build()));
+        return change("restart the mirror of " + bucket, call("POST", url.build()));
     }
 
     GatewayRequest addSecret(String secret) {
         JsonObject json = new JsonObject();
         json.addProperty("secret", secret);
-        return write(
+        return change(
                 "add a cluster secret",
                 call("POST", ApiUrls.secrets(), json)
                         .tag(Connections.CarriesSecret.class, new Connections.CarriesSecret()));
@@ -185,7 +184,7 @@ final class RequestFactory {
         if (!nodes.isEmpty()) {
             parameter(url, "node", commaSeparated(nodes));
         }
-        return write(what, call("POST", url.build()));
+        return change(what, call("POST", url.build()));
     }
 
     GatewayRequest chunks(String bucket, String key, long from, int limit) throws InvalidRequestException {
@@ -490,27 +489,27 @@ final class RequestFactory {
         return GatewayRequest.read(what, request(url).build(), PutOptions.DEFAULT_TIMEOUT);
     }
 
-    /** A write that has the same effect if it is sent twice. */
-    GatewayRequest write(String what, Request.Builder request) {
+    /** A removal of something that never returns, so it may arrive at any later time. */
+    private GatewayRequest write(String what, Request.Builder request) {
         return GatewayRequest.write(what, request.build(), newVersion(), true, PutOptions.DEFAULT_TIMEOUT);
     }
 
-    /** A change of a record, such as a bucket, which has the same effect if it is sent twice in a row. */
-    private GatewayRequest change(String what, Request.Builder request) {
-        return change(what, request, true);
+    /** A command, or a change of a record such as a bucket, which has the same effect if it is sent twice in a row. */
+    GatewayRequest change(String what, Request.Builder request) {
+        return change(what, request, true, PutOptions.DEFAULT_TIMEOUT);
     }
 
     /** A change of a record that is not sent again after its response was lost, because a gateway of the last release ignores its id. */
     GatewayRequest changeOnce(String what, Request.Builder request) {
-        return change(what, request, false);
+        return change(what, request, false, PutOptions.DEFAULT_TIMEOUT);
     }
 
-    private GatewayRequest change(String what, Request.Builder request, boolean repeatable) {
+    private GatewayRequest change(String what, Request.Builder request, boolean repeatable, Duration timeout) {
         VersionId id = lentVersion(Durability.QUORUM);
         request.header(GatewayRequest.VERSION, id.toString())
                 .header(GatewayRequest.FIRST_ATTEMPT, "true")
                 .tag(GatewayRequest.WithoutRetryOf.class, new GatewayRequest.WithoutRetryOf());
-        return GatewayRequest.write(what, request.build(), id, repeatable, PutOptions.DEFAULT_TIMEOUT);
+        return GatewayRequest.write(what, request.build(), id, repeatable, timeout);
     }
 
     Request.Builder call(String method, HttpUrl url) {
@@ -571,6 +570,11 @@ final class RequestFactory {
     VersionId newVersion() {
         OptionalLong now = clock.millis();
         return now.isPresent() ? SlotId.first(random.nextLong()).at(now.getAsLong()) : randomVersion();
+    }
+
+    /** For the begin of an upload and for its parts. A caller that has chosen an id means that of the file. */
+    PutOptions withOwnId(PutOptions options) {
+        return options.version().isEmpty() ? options : options.withVersion(newVersion());
     }
 
     /** As {@link #newVersion}, in a slot that {@link GatewayRequest#ended} returns. The answer to a fast write is not its outcome. */

@@ -7,6 +7,7 @@ import io.keplerfs.PartUploadPage;
 import io.keplerfs.PartUploads;
 import io.keplerfs.PutOptions;
 import io.keplerfs.Waiting;
+import io.keplerfs.base.async.ClientRequest;
 import io.keplerfs.base.async.Futures;
 import io.keplerfs.base.async.Patience;
 import io.keplerfs.files.admission.Demand;
@@ -15,6 +16,8 @@ import io.keplerfs.files.context.PutTarget;
 import io.keplerfs.files.format.NameRules;
 import io.keplerfs.files.format.PartUploadName;
 import io.keplerfs.files.write.FileJoiner;
+import io.keplerfs.files.write.PartUploadRecords;
+import io.keplerfs.values.VersionId;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 
@@ -39,23 +42,51 @@ record EmbeddedPartUploads(String bucket, FileServices services, AsyncCalls asyn
         });
     }
 
+    /** All copies of a request name the same upload. Uploads are listed by the time in their ids, so the id must have one. */
     private CompletableFuture<PartUploadName> begin(PutTarget file, Optional<PartLayout> layout) {
-        String space = file.register().bucket();
+        Optional<ClientRequest> request = file.call()
+                .request()
+                .filter(any -> services.committer.registers().hasLedgers());
+        VersionId id = request.flatMap(ClientRequest::id)
+                .filter(own -> own.notBeforeMillis().isPresent())
+                .orElse(null);
+        if (id == null) {
+            return check(file, layout)
+                    .thenCompose(allowed -> services.uploads.nextId())
+                    .thenCompose(unique -> create(nameOf(file, unique), file, layout, Optional.empty()));
+        }
+        PartUploadName name = nameOf(file, id);
+        return services.answers.orFirstAnswer(
+                name.record(),
+                id,
+                file.call(),
+                () -> check(file, layout).thenCompose(allowed -> create(name, file, layout, request)),
+                done -> CompletableFuture.completedFuture(name));
+    }
+
+    private static PartUploadName nameOf(PutTarget file, VersionId unique) {
+        return PartUploadRecords.nameOf(
+                file.register().bucket(), file.register().key(), unique);
+    }
+
+    private CompletableFuture<?> check(PutTarget file, Optional<PartLayout> layout) {
         return services.put
                 .chunked()
                 .earlyRefusal(file)
                 .thenCompose(Futures.ifPresent(CompletableFuture::failedFuture))
                 .thenCompose(holds -> services.quotas.checkEarly(
-                        file, layout.map(PartLayout::sizeBytes).orElse(0L)))
-                .thenCompose(fits -> services.uploads.nextId())
-                .thenCompose(id -> services.buckets
-                        .requireSpace(space, file.call().left())
-                        .thenCompose(record -> services.encryption.forUpload(
-                                bucket,
-                                record,
-                                file.options().withTimeout(file.call().left()),
-                                noted -> services.partUploads.create(
-                                        space, file.register().key(), id, layout, noted))));
+                        file, layout.map(PartLayout::sizeBytes).orElse(0L)));
+    }
+
+    private CompletableFuture<PartUploadName> create(
+            PartUploadName name, PutTarget file, Optional<PartLayout> layout, Optional<ClientRequest> request) {
+        return services.buckets
+                .requireSpace(name.bucket(), file.call().left())
+                .thenCompose(record -> services.encryption.forUpload(
+                        bucket,
+                        record,
+                        file.options().withTimeout(file.call().left()),
+                        noted -> services.partUploads.create(name, layout, noted, request)));
     }
 
     @Override

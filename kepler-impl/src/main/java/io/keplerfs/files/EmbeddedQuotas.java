@@ -1,5 +1,8 @@
 package io.keplerfs.files;
 
+import static java.util.concurrent.CompletableFuture.failedFuture;
+
+import io.keplerfs.IndeterminateException;
 import io.keplerfs.ListOptions;
 import io.keplerfs.Waiting;
 import io.keplerfs.admin.BucketUsage;
@@ -8,6 +11,7 @@ import io.keplerfs.admin.Quotas;
 import io.keplerfs.admin.UsagePage;
 import io.keplerfs.files.admission.Demand;
 import io.keplerfs.files.context.AsyncCalls;
+import io.keplerfs.files.format.BucketRecord;
 import io.keplerfs.files.format.NameRules;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
@@ -48,8 +52,18 @@ record EmbeddedQuotas(FileServices services, AsyncCalls calls) implements Quotas
         Objects.requireNonNull(quota, "quota");
         return calls.write(Demand.CATALOG_CHANGE, (write, patience) -> {
             NameRules.checkBucket(bucket);
-            return services.bucketChanges
-                    .setQuota(bucket, quota, write, patience)
+            return services.answers
+                    .orFirstAnswer(
+                            BucketRecord.registerOf(bucket),
+                            write,
+                            patience,
+                            () -> services.bucketChanges.setQuota(bucket, quota, write, patience),
+                            done -> BucketRecord.of(done.value())
+                                    .map(CompletableFuture::completedFuture)
+                                    .orElseGet(() -> failedFuture(new IndeterminateException(
+                                            "an earlier attempt has set the quota of bucket '" + bucket
+                                                    + "', which was deleted since",
+                                            write))))
                     .thenCompose(record -> services.usage.afterNewQuota(bucket, record));
         });
     }

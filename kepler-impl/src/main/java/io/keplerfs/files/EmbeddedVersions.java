@@ -1,6 +1,7 @@
 package io.keplerfs.files;
 
 import static java.util.concurrent.CompletableFuture.completedFuture;
+import static java.util.concurrent.CompletableFuture.failedFuture;
 
 import io.keplerfs.Consistency;
 import io.keplerfs.DeleteOptions;
@@ -8,8 +9,10 @@ import io.keplerfs.Durability;
 import io.keplerfs.FileInfo;
 import io.keplerfs.FileSnapshot;
 import io.keplerfs.FileVersion;
+import io.keplerfs.ForbiddenException;
 import io.keplerfs.GetOptions;
 import io.keplerfs.InvalidRequestException;
+import io.keplerfs.KeplerException;
 import io.keplerfs.ListOptions;
 import io.keplerfs.Notes;
 import io.keplerfs.PreconditionFailedException;
@@ -17,6 +20,7 @@ import io.keplerfs.PutOptions;
 import io.keplerfs.VersionPage;
 import io.keplerfs.Versions;
 import io.keplerfs.Waiting;
+import io.keplerfs.base.async.Futures;
 import io.keplerfs.base.encryption.FileKey;
 import io.keplerfs.base.expiry.TimedVersions;
 import io.keplerfs.cluster.register.Terms;
@@ -24,6 +28,7 @@ import io.keplerfs.files.admission.Demand;
 import io.keplerfs.files.commit.FileChange;
 import io.keplerfs.files.commit.FileRules;
 import io.keplerfs.files.context.AsyncCalls;
+import io.keplerfs.files.context.CallContext;
 import io.keplerfs.files.context.WriteCondition;
 import io.keplerfs.files.format.BucketRecord;
 import io.keplerfs.files.format.History;
@@ -220,14 +225,39 @@ record EmbeddedVersions(String bucket, FileServices services, AsyncCalls calls)
                     .thenCompose(register -> !change.rewraps() && FileRules.awaitsMove(seen, notes)
                             ? services.paths.awaitEnd(register, call).thenApply(ended -> register)
                             : completedFuture(register))
-                    .thenCompose(register -> services.quotas.commitNotes(
-                            register,
-                            change.version(),
-                            notes,
-                            call,
-                            () -> services.edits.changeNotes(register, seen, write, change, call)))
+                    .thenCompose(register -> services.quotas
+                            .commitNotes(
+                                    register,
+                                    change.version(),
+                                    notes,
+                                    call,
+                                    () -> services.edits.changeNotes(register, seen, notes, write, change, call))
+                            .exceptionallyCompose(Futures.recover(
+                                    ForbiddenException.class,
+                                    refused -> refused.isQuotaExceeded()
+                                            ? refuseNotes(register, notes, write, call, refused)
+                                            : failedFuture(refused))))
                     .thenApply(answer);
         });
+    }
+
+    /** See {@link io.keplerfs.base.ids.FirstOutcomes#refuseNotesAsync}. */
+    CompletableFuture<FileInfo> refuseNotes(String key, Notes notes, KeplerException refusal) {
+        return calls.write(
+                Demand.of(Demand.Kind.WRITE, TIMEOUT).named("", bucket, key),
+                (write, call) -> services.buckets
+                        .registerOf(bucket, key, call.left())
+                        .thenCompose(register -> refuseNotes(register, notes, write, call, refusal)));
+    }
+
+    private CompletableFuture<FileInfo> refuseNotes(
+            RegisterKey key, Notes notes, VersionId write, CallContext call, KeplerException refusal) {
+        return services.answers.orFirstAnswer(
+                key,
+                write,
+                call,
+                () -> failedFuture(refusal),
+                done -> services.answers.describeNotes(key, write, done, notes, call));
     }
 
     @Override

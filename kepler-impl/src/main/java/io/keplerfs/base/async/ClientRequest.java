@@ -12,10 +12,26 @@ import java.util.OptionalLong;
  * @param id empty for a bulk request, which has an id for each file
  * @param isRetry whether the client says that it may have sent the request before
  * @param sentAtMillis the time of the cluster at which the client says that it has sent its first attempt
+ * @param isStep whether the gateway reads again and repeats the write if it is refused, so that a refusal is not its outcome
+ * @param isOnlyCopy whether the gateway has made the id for this attempt
  */
-public record ClientRequest(Optional<VersionId> id, boolean isRetry, OptionalLong sentAtMillis) {
+public record ClientRequest(
+        Optional<VersionId> id, boolean isRetry, OptionalLong sentAtMillis, boolean isStep, boolean isOnlyCopy) {
     /** A client may repeat a request for so long. A request that tells no time counts as this old. */
     public static final Duration REPEATED_WITHIN = Duration.ofDays(1);
+
+    public ClientRequest(Optional<VersionId> id, boolean isRetry, OptionalLong sentAtMillis) {
+        this(id, isRetry, sentAtMillis, false, false);
+    }
+
+    /** An attempt of a call whose attempts all have different ids. A retry takes the id of the one that has run. */
+    public static ClientRequest ofAttempt(VersionId attempt, boolean isRetry) {
+        return new ClientRequest(Optional.of(attempt), isRetry, OptionalLong.empty(), false, !isRetry);
+    }
+
+    public ClientRequest asStep() {
+        return new ClientRequest(id, isRetry, sentAtMillis, true, isOnlyCopy);
+    }
 
     /** Whether the client has chosen this id. The node makes further writes for some requests, under ids of its own. */
     public boolean covers(VersionId write) {

@@ -42,6 +42,37 @@ public interface Patience {
     /** Is told that the answer describes a stored version, which any caller can claim by its id, and not what this caller has sent. */
     default void answersFromStore() {}
 
+    /** The same caller, whose writes belong to this request. */
+    default Patience withRequest(Optional<ClientRequest> other) {
+        Patience caller = this;
+        return new Patience() {
+            @Override
+            public boolean isOver() {
+                return caller.isOver();
+            }
+
+            @Override
+            public CompletableFuture<Boolean> confirm() {
+                return caller.confirm();
+            }
+
+            @Override
+            public long nanosLeft() {
+                return caller.nanosLeft();
+            }
+
+            @Override
+            public Optional<ClientRequest> request() {
+                return other;
+            }
+
+            @Override
+            public void answersFromStore() {
+                caller.answersFromStore();
+            }
+        };
+    }
+
     /** An API object whose writes can follow a patience. */
     interface Follower<A> {
         A within(Patience patience);

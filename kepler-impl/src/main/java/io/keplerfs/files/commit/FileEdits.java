@@ -2,7 +2,6 @@ package io.keplerfs.files.commit;
 
 import io.keplerfs.FileInfo;
 import io.keplerfs.FileVersion;
-import io.keplerfs.IndeterminateException;
 import io.keplerfs.KeplerException;
 import io.keplerfs.Notes;
 import io.keplerfs.base.async.Deadline;
@@ -13,9 +12,7 @@ import io.keplerfs.cluster.register.value.SpaceUse;
 import io.keplerfs.files.context.CallContext;
 import io.keplerfs.files.context.ManifestCommitter;
 import io.keplerfs.files.format.History;
-import io.keplerfs.files.format.Manifest;
 import io.keplerfs.files.format.StoredVersion;
-import io.keplerfs.files.format.WriteTime;
 import io.keplerfs.files.lookup.BucketCatalog;
 import io.keplerfs.files.lookup.CurrentVersionReader;
 import io.keplerfs.spi.RegisterKey;
@@ -35,15 +32,21 @@ public record FileEdits(
      * @param seen the file as the caller has read it
      */
     public CompletableFuture<FileInfo> changeNotes(
-            RegisterKey key, FileInfo seen, VersionId write, FileChange.NewNotes change, CallContext call) {
+            RegisterKey key,
+            FileInfo seen,
+            Notes notes,
+            VersionId write,
+            FileChange.NewNotes change,
+            CallContext call) {
         Annotation edit = new Annotation(key, change, seen.sizeBytes());
         Supplier<CompletableFuture<FileInfo>> commit = () -> commit(key, write, edit, Terms.quorum(call, call.left()))
                 .thenCompose(done -> edit.changed
-                        .map(CompletableFuture::completedFuture)
-                        .orElseGet(() -> CompletableFuture.failedFuture(new IndeterminateException(
-                                "an earlier attempt has changed the notes of " + ManifestCommitter.name(key)
-                                        + ". Read the file to see what it holds",
-                                write))));
+                        .filter(own -> FileOutcome.in(done, write)
+                                .map(FileOutcome.ofNotes(own)::equals)
+                                .orElse(true))
+                        .map(own -> CompletableFuture.completedFuture(own.info(key)))
+                        .orElseGet(() ->
+                                new FirstAnswers(history, versions).describeNotes(key, write, done, notes, call)));
         return change.version().isPresent() ? commit.get() : queues.inTurn(key, commit);
     }
 
@@ -97,8 +100,7 @@ public record FileEdits(
 
     /** The ledger tells neither the type, the metadata or the notes of the version, nor whether it was the newest. */
     private static Optional<FileVersion> removedBefore(RegisterKey key, VersionId name, FileOutcome first) {
-        FileInfo bare = Manifest.marker(name, new WriteTime(0, 0, false)).info(key, name, false);
-        return Optional.of(new FileVersion(first.describe(bare), first.isMarker(), false))
+        return Optional.of(new FileVersion(first.describe(key, name), first.isMarker(), false))
                 .filter(version -> first.existed());
     }
 
@@ -115,7 +117,7 @@ public record FileEdits(
         private final RegisterKey key;
         private final FileChange.NewNotes change;
         private final long sizeBytes;
-        private volatile Optional<FileInfo> changed = Optional.empty();
+        private volatile Optional<StoredVersion> changed = Optional.empty();
 
         Annotation(RegisterKey key, FileChange.NewNotes change, long sizeBytes) {
             this.key = key;
@@ -135,16 +137,23 @@ public record FileEdits(
 
         @Override
         public Optional<History> applyInDoubt(RegisterValue current, History before) {
-            return changed.flatMap(made -> before.find(made.version())
-                            .filter(found -> found.manifest().notes().equals(made.notes())))
+            return changed.flatMap(made -> before.find(made.id())
+                            .filter(found -> found.manifest()
+                                    .notes()
+                                    .equals(made.manifest().notes())))
                     .map(done -> before);
         }
 
         @Override
         public History apply(RegisterValue current, History before) throws KeplerException {
             History next = FileRules.apply(history.stateOf(key, current, before, buckets), change);
-            changed = change.version().map(next::find).orElseGet(next::newest).map(version -> version.info(key));
+            changed = change.version().map(next::find).orElseGet(next::newest);
             return next;
+        }
+
+        @Override
+        public Optional<FileOutcome> outcome() {
+            return changed.map(FileOutcome::ofNotes);
         }
     }
 

@@ -13,6 +13,8 @@ import io.keplerfs.cluster.register.value.ChangeResult;
 import io.keplerfs.cluster.register.value.RegisterValue;
 import io.keplerfs.files.context.ManifestCommitter;
 import io.keplerfs.files.format.Manifest;
+import io.keplerfs.files.format.StoredVersion;
+import io.keplerfs.files.format.WriteTime;
 import io.keplerfs.spi.RegisterKey;
 import io.keplerfs.values.VersionId;
 import java.time.Instant;
@@ -23,16 +25,24 @@ import java.util.Optional;
  *
  * <pre>
  * done      u8 flags, bit 0 = existed, bit 1 = versioned, bit 2 = marker | ulong size | long date, in milliseconds since 1970
+ *           | [ uuid annotated ]
  * refused   u8, see {@link Refusal}
  * </pre>
  *
  * @param existed whether a delete has found a file, or a removal its version
  * @param versioned whether the version stays when another one follows
  * @param isMarker whether the version stands for a delete
+ * @param annotated the version that a change of notes has met
  */
-public record FileOutcome(boolean existed, boolean versioned, boolean isMarker, long sizeBytes, long dateMillis) {
+public record FileOutcome(
+        boolean existed,
+        boolean versioned,
+        boolean isMarker,
+        long sizeBytes,
+        long dateMillis,
+        Optional<VersionId> annotated) {
     /** A removal has found no version. */
-    static final FileOutcome NOTHING = new FileOutcome(false, false, false, 0, 0);
+    static final FileOutcome NOTHING = new FileOutcome(false, false, false, 0, 0, Optional.empty());
 
     private static final int EXISTED = 1;
     private static final int VERSIONED = 2;
@@ -62,7 +72,14 @@ public record FileOutcome(boolean existed, boolean versioned, boolean isMarker, 
                 versioned,
                 isMarker,
                 version.sizeBytes(),
-                version.written().dateMillis());
+                version.written().dateMillis(),
+                Optional.empty());
+    }
+
+    static FileOutcome ofNotes(StoredVersion version) {
+        FileOutcome found = of(version.manifest(), true, version.versioned());
+        return new FileOutcome(
+                true, found.versioned, found.isMarker, found.sizeBytes, found.dateMillis, Optional.of(version.id()));
     }
 
     /** Empty if the ledger has no details about the write, as below format level 7. */
@@ -73,17 +90,29 @@ public record FileOutcome(boolean existed, boolean versioned, boolean isMarker, 
     private static FileOutcome read(WireReader in) {
         int flags = in.u8();
         return new FileOutcome(
-                (flags & EXISTED) != 0, (flags & VERSIONED) != 0, (flags & MARKER) != 0, in.ulong(), in.int64());
+                (flags & EXISTED) != 0,
+                (flags & VERSIONED) != 0,
+                (flags & MARKER) != 0,
+                in.ulong(),
+                in.int64(),
+                in.remaining() == 0 ? Optional.empty() : Optional.of(in.version()));
     }
 
     byte[] toBytes() {
         int flags = (existed ? EXISTED : 0) | (versioned ? VERSIONED : 0) | (isMarker ? MARKER : 0);
-        return new WireWriter().u8(flags).ulong(sizeBytes).int64(dateMillis).toBytes();
+        WireWriter out = new WireWriter().u8(flags).ulong(sizeBytes).int64(dateMillis);
+        annotated.ifPresent(out::version);
+        return out.toBytes();
     }
 
     /** Whether the attempt that has happened may have stored this very manifest. */
     public boolean fits(Manifest sent) {
         return sizeBytes == sent.sizeBytes() && dateMillis == sent.written().dateMillis();
+    }
+
+    /** Describes a version that is gone, without its type, its metadata and its notes. */
+    FileInfo describe(RegisterKey key, VersionId version) {
+        return describe(Manifest.marker(version, new WriteTime(0, 0, false)).info(key, version, false));
     }
 
     /** Describes a version that is gone. The request tells all that the ledger does not. */

@@ -206,9 +206,8 @@ public record FileCommitter(
         if (isOwn) {
             return completedFuture(written);
         }
-        put.call().answersFromStore();
         return answers()
-                .describe(put.register(), done, written.file(), put.call().left())
+                .describe(put.register(), done, written.file(), put.call())
                 .thenApply(file -> new Written(file, done));
     }
 
@@ -232,7 +231,6 @@ public record FileCommitter(
         VersionId version = put.options().version().get();
         // The content may have taken any time.
         put.call().deadline.restart();
-        put.call().answersFromStore();
         Terms stated = termsOf(put, version, BallotWindow.ANY);
         Terms terms = triedAtMillis.isEmpty()
                 ? stated
@@ -240,8 +238,15 @@ public record FileCommitter(
         return answers()
                 .refuse(put.register(), version, terms, failure)
                 .thenCompose(done -> answers()
-                        .describe(put.register(), version, done, put.call().left())
+                        .describe(put.register(), version, done, put.call())
                         .thenApply(file -> file.withReceipt(receipt(put, done, null))));
+    }
+
+    /** The same for a put that has yet to find the register of its file. */
+    CompletableFuture<FileInfo> refuse(
+            String bucket, String key, PutOptions options, CallContext call, KeplerException failure) {
+        return buckets.registerOf(bucket, key, call.left())
+                .thenCompose(register -> refuse(new PutTarget(register, options, call), failure));
     }
 
     /** The quota is asked before the commit. An earlier attempt may have filled it. */

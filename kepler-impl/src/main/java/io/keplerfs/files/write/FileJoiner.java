@@ -101,14 +101,12 @@ public final class FileJoiner {
                                 ForbiddenException.class,
                                 refused -> failedFuture(explained(refused, bucket, key, pieces.get(0)))))
                 : joinAll(bucket, key, pieces, options, call);
-        if (options.isRetry()) {
-            call.answersFromStore();
-        }
-        return (options.isRetry() ? written.thenCompose(file -> asStored(file, call.left())) : written)
+        // A source may be gone, or too short. An earlier attempt may have found it, and may even have replaced it.
+        return (options.isRetry() ? written.thenCompose(file -> asStored(file, call)) : written)
                 .exceptionallyCompose(Futures.recover(
                         KeplerException.class,
                         failure -> failure instanceof NotFoundException || failure instanceof InvalidRequestException
-                                ? earlierAttempt(bucket, key, options, call, failure)
+                                ? put.committer().refuse(bucket, key, options, call, failure)
                                 : failedFuture(failure)));
     }
 
@@ -408,19 +406,13 @@ public final class FileJoiner {
     }
 
     /** The first attempt may have found other versions of the sources than this one. */
-    CompletableFuture<FileInfo> asStored(FileInfo file, Duration timeout) {
-        return find(Piece.of(file), timeout)
-                .thenApply(stored -> stored.manifest()
-                        .info(stored.register(), file.version(), file.versioned())
-                        .withReceipt(file.receipt().orElse(null)))
-                .exceptionally(replaced -> file);
-    }
-
-    /** A source is gone, or too short. An earlier request with the same id may have found it, and may even have replaced it. */
-    private CompletableFuture<FileInfo> earlierAttempt(
-            String bucket, String key, PutOptions options, CallContext call, KeplerException gone) {
-        return buckets.registerOf(bucket, key, call.left())
-                .thenCompose(register -> put.committer().refuse(new PutTarget(register, options, call), gone));
+    CompletableFuture<FileInfo> asStored(FileInfo file, CallContext call) {
+        return buckets.registerOf(file.bucket(), file.key(), call.left())
+                .thenCompose(register -> put.committer().answers().stored(register, file.version(), call))
+                .thenApply(found -> found.map(
+                                stored -> stored.withReceipt(file.receipt().orElse(null)))
+                        .orElse(file))
+                .exceptionally(unread -> file);
     }
 
     /** Reads the version that a piece names. */

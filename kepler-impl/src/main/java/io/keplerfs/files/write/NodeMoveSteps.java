@@ -85,7 +85,8 @@ record NodeMoveSteps(
     public CompletableFuture<?> replaceNotes(FileInfo seen, Notes notes) {
         FileChange.NotesEdit ifUnchanged = present -> present.notes().equals(seen.notes()) ? notes : present.notes();
         FileChange.NewNotes change = new FileChange.NewNotes(Optional.of(seen.version()), ifUnchanged, false, false);
-        return newId().thenCompose(id -> paths.edits().changeNotes(register(seen.key()), seen, id, change, call));
+        return newId().thenCompose(
+                        id -> paths.edits().changeNotes(register(seen.key()), seen, notes, id, change, call));
     }
 
     /** The source of a copy goes even if the caller has left. */

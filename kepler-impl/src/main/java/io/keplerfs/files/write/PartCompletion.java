@@ -6,8 +6,10 @@ import static java.util.concurrent.CompletableFuture.failedFuture;
 import com.google.common.collect.Comparators;
 import io.keplerfs.BucketSettings.Versioning;
 import io.keplerfs.FileInfo;
+import io.keplerfs.ForbiddenException;
 import io.keplerfs.IndeterminateException;
 import io.keplerfs.InvalidRequestException;
+import io.keplerfs.KeplerException;
 import io.keplerfs.Notes;
 import io.keplerfs.PartChoice;
 import io.keplerfs.PartInfo;
@@ -19,6 +21,8 @@ import io.keplerfs.base.async.CompletionFailures;
 import io.keplerfs.base.encryption.SaltedTag;
 import io.keplerfs.base.wire.BucketNames;
 import io.keplerfs.cluster.register.value.BallotWindow;
+import io.keplerfs.cluster.register.value.Ledger;
+import io.keplerfs.files.commit.FileOutcome;
 import io.keplerfs.files.content.RunningUploads;
 import io.keplerfs.files.context.CallContext;
 import io.keplerfs.files.context.PutTarget;
@@ -109,11 +113,12 @@ public final class PartCompletion {
                 open -> parts.checkEncryption(name, open, given, call)
                         .thenCompose(allowed -> listParts())
                         .thenCompose(stored -> check(open, choice, stored))
-                        .thenCompose(tags -> write(open, tags))
+                        .thenCompose(tags ->
+                                write(open, tags).exceptionallyCompose(failure -> afterFailure(open, tags, failure)))
                         // The reason may be a completion through another node, which has written the file and deleted
                         // the parts.
                         .exceptionallyCompose(failure -> claimed == null
-                                ? unlessDone(choice, still -> failedFuture(failure))
+                                ? unlessDone(choice, still -> unlessAnswered(failure))
                                 : failedFuture(failure)));
     }
 
@@ -128,25 +133,51 @@ public final class PartCompletion {
             Function<PartUploadRecord, CompletableFuture<FileInfo>> ifOpen) {
         return records.settled(name, call.left()).thenCompose(found -> {
             if (found.isEmpty()) {
-                return earlierAttempt();
+                // After a merge, the file may still know that an earlier attempt has completed the upload.
+                return refuse(PartUploadRecords.missing(name));
             }
             PartUploadRecord record = found.get();
             if (record.state() == State.OPEN) {
                 return ifOpen.apply(record);
             }
-            String completed = record.attempt().orElseThrow().choice();
-            return choice.isEmpty() || hashOf(choice.get()).equals(completed)
-                    ? completedFuture(record.file(name))
-                    : failedFuture(new PreconditionFailedException(name + " was completed with other parts"));
+            Attempt done = record.attempt().orElseThrow();
+            PreconditionFailedException other =
+                    new PreconditionFailedException(name + " was completed with other parts");
+            return wasRefused(done)
+                    .thenCompose(wasRefused -> wasRefused
+                            ? refuse(other)
+                            : choice.isEmpty() || hashOf(choice.get()).equals(done.choice())
+                                    ? completedFuture(record.file(name))
+                                    : failedFuture(other));
         });
     }
 
-    /** The record is gone, as after a merge. The file may still know that an earlier attempt has completed the upload. */
-    private CompletableFuture<FileInfo> earlierAttempt() {
-        return buckets.registerOf(BucketNames.bucketOf(name.bucket()), name.key(), call.left())
-                .thenCompose(file -> parts.put()
-                        .committer()
-                        .refuse(new PutTarget(file, given, call), PartUploadRecords.missing(name)));
+    /** Whether this request was refused before another one has completed the upload. */
+    private CompletableFuture<Boolean> wasRefused(Attempt done) {
+        return call.request().isEmpty() || isOwn(done)
+                ? completedFuture(false)
+                : buckets.registerOf(BucketNames.bucketOf(name.bucket()), name.key(), call.left())
+                        .thenCompose(file -> parts.put()
+                                .committer()
+                                .answers()
+                                .lookUp(file, given.version().orElseThrow(), call))
+                        .thenApply(Ledger.Verdict.REFUSED::equals);
+    }
+
+    private boolean isOwn(Attempt attempt) {
+        return given.version().equals(Optional.of(attempt.version()));
+    }
+
+    /** The copy of a request that has lacked parts must not complete the upload once they are there. */
+    private CompletableFuture<FileInfo> unlessAnswered(Throwable failure) {
+        return call.request().isPresent()
+                        && CompletionFailures.unwrap(failure) instanceof InvalidRequestException invalid
+                ? refuse(invalid)
+                : failedFuture(failure);
+    }
+
+    private CompletableFuture<FileInfo> refuse(KeplerException refusal) {
+        return parts.put().committer().refuse(BucketNames.bucketOf(name.bucket()), name.key(), given, call, refusal);
     }
 
     private CompletableFuture<SortedMap<Integer, String>> check(
@@ -197,8 +228,35 @@ public final class PartCompletion {
         return buckets.registerOf(BucketNames.bucketOf(name.bucket()), name.key(), call.left())
                 .thenCompose(
                         file -> parts.joiner().write(targetOf(file, open, choice), join -> addParts(join, tags), gate))
-                .exceptionallyCompose(failure -> reopen(open, failure).thenCompose(tried -> failedFuture(failure)))
                 .thenCompose(this::finish);
+    }
+
+    /**
+     * A refusal under the id of an earlier attempt proves that this attempt has not happened, and the ledger would repeat it to every later
+     * completion. So the record forgets that attempt, and the completion runs under its own id.
+     */
+    private CompletableFuture<FileInfo> afterFailure(
+            PartUploadRecord open, SortedMap<Integer, String> tags, Throwable failure) {
+        Attempt earlier = earlierAttempt(open, hashOf(tags)).orElse(null);
+        if (earlier == null || !isStoredRefusal(CompletionFailures.unwrap(failure))) {
+            return reopen(open, failure).thenCompose(tried -> failedFuture(failure));
+        }
+        return records.become(
+                        name, Objects.requireNonNullElse(claimed, open), State.OPEN, Optional.empty(), call.left())
+                .thenCompose(forgotten -> isOwn(earlier)
+                        ? failedFuture(failure)
+                        : new PartCompletion(parts, buckets, uploads, name, given, call).run(Optional.of(tags)));
+    }
+
+    /** Of the refusals before the commit, only that of the quota passes through the ledger. */
+    private boolean isStoredRefusal(@Nullable Throwable failure) {
+        return claimed == null
+                ? failure instanceof ForbiddenException forbidden && forbidden.isQuotaExceeded()
+                : failure instanceof KeplerException outcome && FileOutcome.isRefusal(outcome);
+    }
+
+    private static Optional<Attempt> earlierAttempt(PartUploadRecord open, String choice) {
+        return open.attempt().filter(earlier -> earlier.choice().equals(choice));
     }
 
     private PutTarget targetOf(RegisterKey file, PartUploadRecord open, String choice) {
@@ -223,8 +281,7 @@ public final class PartCompletion {
         PutOptions noted = parts.put()
                 .encryption()
                 .forCompletion(open.notes(), given.storedBytes() ? asked.withStoredBytes() : asked);
-        return open.attempt()
-                .filter(earlier -> earlier.choice().equals(choice))
+        return earlierAttempt(open, choice)
                 .map(earlier -> noted.retryOf(earlier.version()))
                 .orElseGet(() -> given.isRetry() ? noted.retryOf(own) : noted.withVersion(own));
     }

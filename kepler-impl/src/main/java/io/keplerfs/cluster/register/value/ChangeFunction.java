@@ -28,7 +28,7 @@ public interface ChangeFunction {
     /**
      * What the {@link Ledger} keeps about the decision that {@link #apply} has made last, beside whether it was a refusal.
      *
-     * @return at most 32 bytes. Empty if the decision writes nothing and is no answer to the request, which may then still run
+     * @return at most 35 bytes. Empty if the decision writes nothing and is no answer to the request, which may then still run
      */
     default Optional<byte[]> outcomeOf(Decision decision) {
         boolean isAnswer = decision instanceof Refuse refuse ? !refuse.forNow() : !(decision instanceof Decline);

@@ -40,7 +40,7 @@ public record Ledger(List<Entry> entries, long slotHorizonMillis, long otherHori
     public static final int MOST_ENTRIES = 128;
 
     /** With it, a ledger takes at most 16 KiB. */
-    static final int MOST_OUTCOME_BYTES = 32;
+    static final int MOST_OUTCOME_BYTES = 35;
 
     private static final int KIND_MASK = 3;
     private static final int ID_OF_VALUE = 4;

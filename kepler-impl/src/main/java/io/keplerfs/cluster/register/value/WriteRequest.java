@@ -54,6 +54,9 @@ public record WriteRequest(VersionId id, long notBeforeMillis, long timeMillis, 
 
     /** A write that has come through a gateway. */
     public static WriteRequest of(ClientRequest client, VersionId id, long nowMillis) {
+        if (client.isOnlyCopy()) {
+            return client.isStep() ? first(id, nowMillis).asStep() : first(id, nowMillis);
+        }
         long sentAt = possible(client.sentAtMillis(), nowMillis).orElse(0);
         // A first attempt that is still on its way may tell a later time than the id does.
         long lastSentAt = client.isRetry() ? Math.max(sentAt, nowMillis) : sentAt;
@@ -62,7 +65,7 @@ public record WriteRequest(VersionId id, long notBeforeMillis, long timeMillis, 
                 possible(client.timeOf(id), nowMillis).orElse(nowMillis - DAY_MILLIS),
                 Math.max(lastSentAt, latestTime(id, nowMillis)),
                 client.isRetry() ? 0 : sentAt,
-                false);
+                client.isStep());
     }
 
     /** One random id in 262,000 reads as a time, mostly as one that is thousands of years ahead. */

@@ -183,7 +183,7 @@ public final class OptionsParser {
      * That client learns the time of the cluster only from a success. If its first request counted as a day old, it could never write a
      * busy file.
      */
-    private static boolean isClientOfLastRelease(HttpHeaders headers) {
+    static boolean isClientOfLastRelease(HttpHeaders headers) {
         return headers.get(HttpHeaderNames.USER_AGENT, "").startsWith("okhttp/")
                 && headers.contains(TIMEOUT_HEADER)
                 && !headers.contains(Frames.HEADER);

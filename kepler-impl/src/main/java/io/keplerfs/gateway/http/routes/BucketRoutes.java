@@ -7,6 +7,7 @@ import com.google.gson.JsonObject;
 import io.keplerfs.BucketInfo;
 import io.keplerfs.BucketPage;
 import io.keplerfs.BucketSettings;
+import io.keplerfs.KeplerException;
 import io.keplerfs.ListOptions;
 import io.keplerfs.NotFoundException;
 import io.keplerfs.PreconditionFailedException;
@@ -14,6 +15,7 @@ import io.keplerfs.access.Caller;
 import io.keplerfs.access.ShownBuckets;
 import io.keplerfs.admin.Right;
 import io.keplerfs.base.async.CompletionFailures;
+import io.keplerfs.base.async.Futures;
 import io.keplerfs.gateway.http.call.Exchange;
 import io.keplerfs.gateway.http.call.NoteRights;
 import io.keplerfs.gateway.http.call.OptionsParser;
@@ -93,10 +95,20 @@ final class BucketRoutes {
         rights.requireAll("changing settings");
         BucketSettings settings = rights.settings(body);
         String seen = OptionsParser.requiredIfMatch(exchange.headers());
-        exchange.then(exchange.cluster().bucketInfoAsync(target.bucket()), present -> {
-            if (!NotesJson.etag(present).equals(seen)) {
-                throw new PreconditionFailedException(
-                        "bucket " + present.name() + " has other settings by now, or was created anew");
+        CompletableFuture<BucketInfo> asSeen = exchange.cluster()
+                .bucketInfoAsync(target.bucket())
+                .thenCompose(present -> NotesJson.etag(present).equals(seen)
+                        ? completedFuture(present)
+                        : failedFuture(new PreconditionFailedException(
+                                "bucket " + present.name() + " has other settings by now, or was created anew")));
+        // An earlier attempt may be the reason why the bucket is no longer as it was seen.
+        CompletableFuture<BucketInfo> orFirstAnswer = asSeen.exceptionallyCompose(Futures.recover(
+                KeplerException.class,
+                refusal -> exchange.outcomes().refuseSettingsAsync(target.bucket(), settings, refusal)));
+        exchange.then(orFirstAnswer, present -> {
+            if (asSeen.isCompletedExceptionally()) {
+                answer(exchange, present);
+                return;
             }
             rights.checkChange(present.settings(), settings);
             exchange.denials.checkSettings(present.settings(), settings);

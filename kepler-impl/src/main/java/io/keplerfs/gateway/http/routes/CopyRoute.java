@@ -133,7 +133,10 @@ record CopyRoute(Admission admission) {
             }
         } else if (pieces.size() == 1) {
             new NoteRights(exchange.caller, bucket.name()).checkPart(options.notes());
-            PartUpload upload = bucket.partUploads().get(key, AccessJson.required(to, "upload"));
+            PartUpload upload = exchange.clusterForParts()
+                    .bucket(bucket.name())
+                    .partUploads()
+                    .get(key, AccessJson.required(to, "upload"));
             int number = PartRoutes.number(AccessJson.required(to, "part"));
             exchange.answer(exchange.join(() -> upload.joinAsync(number, pieces.get(0), options)), FileJson.PART);
         } else {

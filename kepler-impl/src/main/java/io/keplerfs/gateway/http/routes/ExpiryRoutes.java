@@ -5,9 +5,12 @@ import com.google.gson.JsonElement;
 import com.google.gson.JsonObject;
 import io.keplerfs.Bucket;
 import io.keplerfs.BucketInfo;
+import io.keplerfs.BucketSettings;
 import io.keplerfs.ExpiryPage;
 import io.keplerfs.ExpiryRule;
+import io.keplerfs.KeplerException;
 import io.keplerfs.access.AccessJson;
+import io.keplerfs.base.async.Futures;
 import io.keplerfs.base.wire.JsonTrees;
 import io.keplerfs.gateway.http.call.Exchange;
 import io.keplerfs.gateway.http.call.NoteRights;
@@ -37,7 +40,15 @@ final class ExpiryRoutes {
         List<ExpiryRule> rules =
                 JsonTrees.elements(given).stream().map(ExpiryRoutes::rule).toList();
         exchange.then(
-                exchange.cluster().changeBucketAsync(target.bucket(), settings -> settings.withExpiryRules(rules)),
+                exchange.clusterInSteps()
+                        .changeBucketAsync(target.bucket(), settings -> settings.withExpiryRules(rules))
+                        .exceptionallyCompose(Futures.recover(
+                                KeplerException.class,
+                                refusal -> exchange.outcomes()
+                                        .refuseSettingsAsync(
+                                                target.bucket(),
+                                                BucketSettings.DEFAULTS.withExpiryRules(rules),
+                                                refusal))),
                 bucket -> answer(exchange, bucket));
     }
 

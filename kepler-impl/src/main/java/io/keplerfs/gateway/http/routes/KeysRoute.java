@@ -1,6 +1,10 @@
 package io.keplerfs.gateway.http.routes;
 
+import static java.util.concurrent.CompletableFuture.completedFuture;
+import static java.util.concurrent.CompletableFuture.failedFuture;
+
 import com.google.gson.JsonObject;
+import io.keplerfs.IndeterminateException;
 import io.keplerfs.PreconditionFailedException;
 import io.keplerfs.access.AccessJson;
 import io.keplerfs.admin.ClusterAdmin;
@@ -14,9 +18,13 @@ import io.keplerfs.gateway.web.message.Problem;
 import io.keplerfs.gateway.web.message.RefusedRequestException;
 import io.keplerfs.json.ClusterJson;
 import io.keplerfs.json.DataKeysJson;
+import io.keplerfs.values.VersionId;
 import io.netty.handler.codec.http.HttpResponseStatus;
 import java.io.IOException;
+import java.util.Objects;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicReference;
 
 /**
  * Serves {@code /v1/keys}, where operators change the cluster secrets of this node. Responses contain only fingerprints.
@@ -46,27 +54,53 @@ record KeysRoute(GatewayContext gateway) {
 
     void use(Exchange exchange, RequestTarget target) throws RefusedRequestException {
         target.query().allowOnly();
-        onWorker(exchange, () -> {
-            keys().use(target.key());
-            answer(exchange, Optional.empty());
-        });
+        change(exchange, () -> keys().use(target.key()));
     }
 
     void remove(Exchange exchange, RequestTarget target) throws RefusedRequestException {
         target.query().allowOnly();
-        onWorker(exchange, () -> {
-            keys().remove(target.key());
-            answer(exchange, Optional.empty());
-        });
+        change(exchange, () -> keys().remove(target.key()));
     }
 
     void add(Exchange exchange, RequestTarget target, JsonObject body) throws RefusedRequestException {
         String secret = AccessJson.required(body, "secret");
-        onWorker(exchange, () -> {
-            ClusterKeys.Key added = add(secret);
-            exchange.target = target.about("", added.fingerprint());
-            answer(exchange, Optional.of(added));
-        });
+        AtomicReference<String> added = new AtomicReference<>();
+        // Only the attempt that adds the secret learns its fingerprint.
+        IndeterminateException repeated = new IndeterminateException(
+                "an earlier attempt has added this secret. List the secrets to see its fingerprint", VersionId.NONE);
+        exchange.then(
+                exchange.outcomes()
+                        .runOnceAsync(
+                                () -> runOnWorker(() -> added.set(add(secret).fingerprint())),
+                                () -> failedFuture(repeated)),
+                done -> {
+                    String fingerprint = Objects.requireNonNull(added.get());
+                    exchange.target = target.about("", fingerprint);
+                    onWorker(exchange, () -> answer(exchange, Optional.of(fingerprint)));
+                });
+    }
+
+    private void change(Exchange exchange, WebExchange.Attempt change) {
+        exchange.then(
+                exchange.outcomes().runOnceAsync(() -> runOnWorker(change), () -> completedFuture(true)),
+                done -> onWorker(exchange, () -> answer(exchange, Optional.empty())));
+    }
+
+    private CompletableFuture<Boolean> runOnWorker(WebExchange.Attempt change) {
+        CompletableFuture<Boolean> done = new CompletableFuture<>();
+        try {
+            gateway.server.workers().run(() -> {
+                try {
+                    change.run();
+                    done.complete(true);
+                } catch (Throwable failure) { // also an Error, because the client waits for an answer
+                    done.completeExceptionally(failure);
+                }
+            });
+        } catch (RefusedRequestException busy) {
+            done.completeExceptionally(busy);
+        }
+        return done;
     }
 
     private ClusterKeys.Key add(String secret) throws IOException, RefusedRequestException {
@@ -90,9 +124,8 @@ record KeysRoute(GatewayContext gateway) {
     }
 
     /** Answers every call with the list of all keys. */
-    private void answer(Exchange exchange, Optional<ClusterKeys.Key> added)
-            throws IOException, RefusedRequestException {
-        ClusterJson.Keys all = new ClusterJson.Keys(keys().list(), added.map(ClusterKeys.Key::fingerprint));
+    private void answer(Exchange exchange, Optional<String> added) throws IOException, RefusedRequestException {
+        ClusterJson.Keys all = new ClusterJson.Keys(keys().list(), added);
         exchange.answer(Exchange.json(HttpResponseStatus.OK, ClusterJson.KEYS, all));
     }
 }

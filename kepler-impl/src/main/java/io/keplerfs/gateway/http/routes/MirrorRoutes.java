@@ -1,21 +1,32 @@
 package io.keplerfs.gateway.http.routes;
 
+import static java.util.concurrent.CompletableFuture.completedFuture;
+import static java.util.concurrent.CompletableFuture.failedFuture;
+
 import com.google.gson.JsonElement;
 import com.google.gson.JsonObject;
 import com.google.gson.JsonPrimitive;
+import io.keplerfs.IndeterminateException;
+import io.keplerfs.NotFoundException;
 import io.keplerfs.access.AccessJson;
 import io.keplerfs.access.Caller;
 import io.keplerfs.admin.ClusterAdmin;
 import io.keplerfs.admin.EventFilter;
 import io.keplerfs.admin.FollowerStatus;
+import io.keplerfs.admin.MirrorOptions;
 import io.keplerfs.admin.Mirrors;
 import io.keplerfs.admin.Right;
+import io.keplerfs.base.async.Futures;
 import io.keplerfs.gateway.http.call.Exchange;
 import io.keplerfs.gateway.http.call.RequestTarget;
 import io.keplerfs.gateway.web.message.RefusedRequestException;
 import io.keplerfs.json.MirrorJson;
 import io.keplerfs.text.Words;
+import io.keplerfs.values.VersionId;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
+import java.util.function.Supplier;
 
 /**
  * Serves {@code /v1/mirrors}. The name in a path is that of the target. Thread-safe, and never blocks.
@@ -48,15 +59,14 @@ final class MirrorRoutes {
                 throw RefusedRequestException.invalid("the field " + name + " needs true or false");
             }
         }
-        exchange.answer(
-                mirrors(exchange).addAsync(path.bucket(), path.key(), MirrorJson.OPTIONS.read(body)),
-                MirrorJson.FOLLOWER);
+        MirrorOptions options = MirrorJson.OPTIONS.read(body);
+        change(exchange, path, mirrors -> mirrors.addAsync(path.bucket(), path.key(), options));
     }
 
     void addWebhook(Exchange exchange, RequestTarget path, JsonObject body) throws RefusedRequestException {
         path.query().allowOnly();
-        exchange.answer(
-                mirrors(exchange).addWebhookAsync(path.bucket(), path.key(), filters(body)), MirrorJson.FOLLOWER);
+        List<EventFilter> filters = filters(body);
+        change(exchange, path, mirrors -> mirrors.addWebhookAsync(path.bucket(), path.key(), filters));
     }
 
     /** The codec alone would pass over a misspelt field, and the webhook would get more than was meant. */
@@ -85,17 +95,17 @@ final class MirrorRoutes {
                 .orElseThrow(
                         () -> RefusedRequestException.invalid(
                                 "the body needs kind (mirror or webhook), paused (true or false) and options (an object of texts)"));
-        exchange.answer(mirrors(exchange).importRuleAsync(path.bucket(), path.key(), rule), MirrorJson.FOLLOWER);
+        change(exchange, path, mirrors -> mirrors.importRuleAsync(path.bucket(), path.key(), rule));
     }
 
     void pause(Exchange exchange, RequestTarget path) throws RefusedRequestException {
         path.query().allowOnly();
-        exchange.answer(mirrors(exchange).pauseAsync(path.bucket(), path.key()), MirrorJson.FOLLOWER);
+        change(exchange, path, mirrors -> mirrors.pauseAsync(path.bucket(), path.key()));
     }
 
     void resume(Exchange exchange, RequestTarget path) throws RefusedRequestException {
         path.query().allowOnly();
-        exchange.answer(mirrors(exchange).resumeAsync(path.bucket(), path.key()), MirrorJson.FOLLOWER);
+        change(exchange, path, mirrors -> mirrors.resumeAsync(path.bucket(), path.key()));
     }
 
     void restart(Exchange exchange, RequestTarget path) throws RefusedRequestException {
@@ -103,7 +113,7 @@ final class MirrorRoutes {
         Mirrors.Start from = Words.constant(
                         Mirrors.Start.class, path.query().text("from").orElse("all"))
                 .orElseThrow(() -> RefusedRequestException.invalid("the parameter from needs all or now"));
-        exchange.answer(mirrors(exchange).restartAsync(path.bucket(), path.key(), from), MirrorJson.FOLLOWER);
+        change(exchange, path, mirrors -> mirrors.restartAsync(path.bucket(), path.key(), from));
     }
 
     void failedKeys(Exchange exchange, RequestTarget path) throws RefusedRequestException {
@@ -118,7 +128,32 @@ final class MirrorRoutes {
 
     void remove(Exchange exchange, RequestTarget path) throws RefusedRequestException {
         path.query().allowOnly();
-        exchange.answer(mirrors(exchange).removeAsync(path.bucket(), path.key()), MirrorJson.REMOVED);
+        // The ledger keeps a refusal, and so tells a repetition that there was nothing to remove.
+        Supplier<CompletableFuture<Boolean>> remove = () -> mirrors(exchange)
+                .removeAsync(path.bucket(), path.key())
+                .thenCompose(removed -> removed
+                        ? completedFuture(true)
+                        : failedFuture(new NotFoundException("there is no such mirror")));
+        exchange.answer(
+                exchange.outcomes()
+                        .runOnceAsync(remove, () -> completedFuture(true))
+                        .exceptionallyCompose(Futures.fallback(NotFoundException.class, false)),
+                MirrorJson.REMOVED);
+    }
+
+    private static void change(
+            Exchange exchange, RequestTarget path, Function<Mirrors, CompletableFuture<FollowerStatus>> command) {
+        Mirrors mirrors = mirrors(exchange);
+        Supplier<CompletableFuture<FollowerStatus>> state = () -> mirrors.listAsync()
+                .thenCompose(all -> all.stream()
+                        .filter(one -> one.bucket().equals(path.bucket())
+                                && one.target().equals(path.key()))
+                        .findAny()
+                        .map(CompletableFuture::completedFuture)
+                        .orElseGet(() -> failedFuture(new IndeterminateException(
+                                "an earlier attempt has changed this mirror or webhook, which was removed since",
+                                VersionId.NONE))));
+        exchange.answer(exchange.outcomes().runOnceAsync(() -> command.apply(mirrors), state), MirrorJson.FOLLOWER);
     }
 
     private static Mirrors mirrors(Exchange exchange) {

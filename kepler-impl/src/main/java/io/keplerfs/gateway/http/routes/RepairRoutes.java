@@ -90,6 +90,8 @@ final class RepairRoutes {
         Optional<String> name = query.text(NODE);
         CompletableFuture<List<NodeId>> nodes =
                 name.isEmpty() ? CompletableFuture.completedFuture(List.of()) : views.nodes(name.get());
-        exchange.answer(nodes.thenCompose(command), ClusterJson.REPAIR);
+        exchange.answer(
+                exchange.outcomes().runOnceAsync(() -> nodes.thenCompose(command), repair::statusAsync),
+                ClusterJson.REPAIR);
     }
 }

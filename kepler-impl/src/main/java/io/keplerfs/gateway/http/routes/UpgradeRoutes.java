@@ -15,16 +15,19 @@ record UpgradeRoutes(ClusterUpgrade upgrade) {
 
     void hold(Exchange exchange, RequestTarget target) throws RefusedRequestException {
         target.query().allowOnly();
-        exchange.answer(upgrade.holdAsync(), ClusterJson.UPGRADE);
+        exchange.answer(
+                exchange.outcomes().runOnceAsync(upgrade::holdAsync, upgrade::statusAsync), ClusterJson.UPGRADE);
     }
 
     void resume(Exchange exchange, RequestTarget target) throws RefusedRequestException {
         target.query().allowOnly();
-        exchange.answer(upgrade.resumeAsync(), ClusterJson.UPGRADE);
+        exchange.answer(
+                exchange.outcomes().runOnceAsync(upgrade::resumeAsync, upgrade::statusAsync), ClusterJson.UPGRADE);
     }
 
     void finish(Exchange exchange, RequestTarget target) throws RefusedRequestException {
         target.query().allowOnly();
-        exchange.answer(upgrade.finishAsync(), ClusterJson.UPGRADE);
+        exchange.answer(
+                exchange.outcomes().runOnceAsync(upgrade::finishAsync, upgrade::statusAsync), ClusterJson.UPGRADE);
     }
 }

@@ -122,8 +122,14 @@ record VersionRoutes(Admission admission) {
                     .filter(file -> ifFile.map(file.fileId()::equals).orElse(true))
                     .filter(file ->
                             etag.apply(NoteRights.shown(exchange.caller, file)).equals(seen))
-                    .orElseThrow(() -> new PreconditionFailedException("this version of " + target.bucket() + "/"
-                            + target.key() + " has other notes by now, or is gone"));
+                    .orElse(null);
+            if (present == null) {
+                PreconditionFailedException outdated = new PreconditionFailedException("this version of "
+                        + target.bucket() + "/" + target.key() + " has other notes by now, or is gone");
+                answerNotes(
+                        exchange, exchange.outcomes().refuseNotesAsync(target.bucket(), target.key(), notes, outdated));
+                return;
+            }
             Notes allowed = rights.checkChange(present.notes(), notes);
             exchange.denials.checkNotes(target.key(), present.notes(), allowed);
             Bucket bucket = exchange.cluster().bucket(target.bucket());
@@ -138,10 +144,14 @@ record VersionRoutes(Admission admission) {
             } else {
                 changed = bucket.versions().replaceNotesAsync(present, allowed, overridesHold);
             }
-            exchange.then(
-                    changed,
-                    file -> exchange.answer(withEtag(exchange, exchange.describe(HttpResponseStatus.OK, file), file)));
+            answerNotes(exchange, changed);
         });
+    }
+
+    private static void answerNotes(Exchange exchange, CompletableFuture<FileInfo> changed) {
+        exchange.then(
+                changed,
+                file -> exchange.answer(withEtag(exchange, exchange.describe(HttpResponseStatus.OK, file), file)));
     }
 
     static boolean overridesHold(Exchange exchange) throws RefusedRequestException {

@@ -93,7 +93,11 @@ final class ViewRoutes {
 
     private <T> void change(
             Exchange exchange, CompletableFuture<T> nodes, Function<T, CompletableFuture<Void>> change) {
-        exchange.answer(nodes.thenCompose(change).thenCompose(done -> views.statusAsync()), ClusterJson.VIEW);
+        exchange.answer(
+                exchange.outcomes()
+                        .runOnceAsync(() -> nodes.thenCompose(change), CompletableFuture::allOf)
+                        .thenCompose(done -> views.statusAsync()),
+                ClusterJson.VIEW);
     }
 
     private CompletableFuture<NodeId> node(String name) {

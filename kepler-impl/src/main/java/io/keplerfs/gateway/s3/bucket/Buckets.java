@@ -11,6 +11,7 @@ import io.keplerfs.admin.Rights;
 import io.keplerfs.admin.User;
 import io.keplerfs.base.async.CompletionFailures;
 import io.keplerfs.gateway.s3.call.Call;
+import io.keplerfs.gateway.s3.call.Invocation;
 import io.keplerfs.gateway.s3.call.SettingsUpdate;
 import io.keplerfs.gateway.s3.encryption.BucketEncryption;
 import io.keplerfs.gateway.s3.permission.AccessNotes;
@@ -92,8 +93,8 @@ public final class Buckets {
     }
 
     private static CompletableFuture<BucketInfo> store(Call call, BucketSettings settings) {
-        return call.cluster()
-                .createBucketAsync(call.request().bucket(), settings)
+        return Invocation.of(call, "")
+                .once(cluster -> cluster.createBucketAsync(call.request().bucket(), settings))
                 .exceptionallyCompose(Failures.on(
                         PreconditionFailedException.class,
                         refused -> existing(call, String.valueOf(refused.getMessage()))));
@@ -174,8 +175,8 @@ public final class Buckets {
     }
 
     public static void delete(Call call) {
-        CompletableFuture<Void> deleted = call.cluster()
-                .deleteBucketAsync(call.request().bucket())
+        CompletableFuture<Void> deleted = Invocation.of(call, "")
+                .once(cluster -> cluster.deleteBucketAsync(call.request().bucket()))
                 .exceptionallyCompose(failure -> failedFuture(
                         CompletionFailures.unwrap(failure) instanceof PreconditionFailedException
                                 ? S3Error.BUCKET_NOT_EMPTY.because(

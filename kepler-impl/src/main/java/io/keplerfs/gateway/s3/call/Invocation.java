@@ -2,16 +2,24 @@ package io.keplerfs.gateway.s3.call;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.util.concurrent.CompletableFuture.completedFuture;
+import static java.util.concurrent.CompletableFuture.failedFuture;
 
 import com.google.common.hash.Hashing;
+import io.keplerfs.IndeterminateException;
+import io.keplerfs.KeplerCluster;
 import io.keplerfs.PutOptions;
+import io.keplerfs.base.async.ClientRequest;
+import io.keplerfs.base.async.Futures;
 import io.keplerfs.base.ids.EarlierAttempts;
+import io.keplerfs.base.ids.FirstOutcomes;
 import io.keplerfs.base.ids.InvocationIds;
 import io.keplerfs.gateway.s3.protocol.S3Request;
 import io.keplerfs.values.VersionId;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
+import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
@@ -19,6 +27,7 @@ import java.util.stream.Stream;
  * One write of a call that an SDK may repeat. Its attempts get {@link InvocationIds}. If the file keeps the outcome of one, the others are
  * indeterminate, and are then repeated under the id of that one.
  *
+ * @param key empty for a change of the bucket itself
  * @param step tells the writes of one request apart, if it has several for this key
  */
 public record Invocation(Call call, String key, String step) {
@@ -76,12 +85,46 @@ public record Invocation(Call call, String key, String step) {
                 : completedFuture(named);
     }
 
+    /** Makes a change that has no options for an id, such as the creation of a bucket. A retry gets the outcome of an earlier attempt. */
+    public <T> CompletableFuture<T> once(Function<KeplerCluster, CompletableFuture<T>> change) {
+        return once(request -> request, change);
+    }
+
+    /** The same for a change that reads again after a lost race, so that a refusal is not its outcome. */
+    public <T> CompletableFuture<T> onceInSteps(Function<KeplerCluster, CompletableFuture<T>> change) {
+        return once(ClientRequest::asStep, change);
+    }
+
+    private <T> CompletableFuture<T> once(
+            UnaryOperator<ClientRequest> kind, Function<KeplerCluster, CompletableFuture<T>> change) {
+        VersionId attempt = newId().orElse(null);
+        if (attempt == null) {
+            return change.apply(call.cluster());
+        }
+        Function<ClientRequest, CompletableFuture<T>> send = request -> change.apply(call.exchange()
+                .patience()
+                .withRequest(Optional.of(kind.apply(request)))
+                .bind(call.cluster()));
+        return send.apply(ClientRequest.ofAttempt(attempt, false))
+                .exceptionallyCompose(Futures.recover(
+                        IndeterminateException.class,
+                        doubt -> earlier(attempt)
+                                .exceptionally(unread -> Optional.empty())
+                                .thenCompose(
+                                        found -> found.map(first -> send.apply(ClientRequest.ofAttempt(first, true)))
+                                                .orElseGet(() -> failedFuture(doubt)))));
+    }
+
     /** Completes with the id under which a write in doubt is repeated. */
     CompletableFuture<VersionId> idOfRetry(VersionId inDoubt) {
         return earlier(inDoubt).thenApply(found -> found.orElse(inDoubt));
     }
 
     private CompletableFuture<Optional<VersionId>> earlier(VersionId attempt) {
+        if (key.isEmpty()) {
+            return call.onEventLoop(FirstOutcomes.of(call.cluster())
+                    .findAttemptAsync(call.request().bucket(), attempt));
+        }
         return InvocationIds.isOne(attempt) && call.bucket() instanceof EarlierAttempts bucket
                 ? call.onEventLoop(bucket.findAttemptAsync(key, attempt))
                 : completedFuture(Optional.empty());

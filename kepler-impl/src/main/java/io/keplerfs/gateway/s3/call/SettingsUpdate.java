@@ -34,7 +34,8 @@ public final class SettingsUpdate {
             }
             return change.apply(settings);
         };
-        return call.cluster().changeBucketAsync(call.request().bucket(), guarded);
+        return Invocation.of(call, "")
+                .onceInSteps(cluster -> cluster.changeBucketAsync(call.request().bucket(), guarded));
     }
 
     /** @param check refuses a bad document, or returns the one to keep */

@@ -13,9 +13,9 @@ import io.keplerfs.GetOptions;
 import io.keplerfs.NotFoundException;
 import io.keplerfs.Notes;
 import io.keplerfs.PreconditionFailedException;
-import io.keplerfs.Versions;
 import io.keplerfs.gateway.s3.bucket.BucketVersioning;
 import io.keplerfs.gateway.s3.call.Call;
+import io.keplerfs.gateway.s3.call.Invocation;
 import io.keplerfs.gateway.s3.permission.Permissions;
 import io.keplerfs.gateway.s3.protocol.Failures;
 import io.keplerfs.gateway.s3.protocol.S3Error;
@@ -88,20 +88,22 @@ public record ObjectName(Call call, BucketInfo bucket, String key, Optional<Stri
     }
 
     CompletableFuture<FileInfo> annotate(Permissions permissions, boolean overridesHold, UnaryOperator<Notes> change) {
-        Versions versions = files().versions();
         return repeat(
                 1,
-                () -> head(permissions)
-                        .thenCompose(seen -> versionId.isPresent()
-                                ? versions.replaceNotesAsync(seen, change.apply(seen.notes()), overridesHold)
-                                : CurrentNotes.OF_ANY_VERSION
-                                        .replaceAsync(
-                                                InnerBucket.require(files()),
-                                                seen,
-                                                change.apply(seen.notes()),
-                                                overridesHold)
-                                        .exceptionallyCompose(Failures.on(
-                                                NotFoundException.class, deleted -> failedFuture(missing())))));
+                () -> head(permissions).thenCompose(seen -> {
+                    Notes notes = change.apply(seen.notes());
+                    return new Invocation(call, key, "")
+                            .onceInSteps(
+                                    cluster -> replaceNotes(cluster.bucket(bucket.name()), seen, notes, overridesHold));
+                }));
+    }
+
+    private CompletableFuture<FileInfo> replaceNotes(Bucket files, FileInfo seen, Notes notes, boolean overridesHold) {
+        return versionId.isPresent()
+                ? files.versions().replaceNotesAsync(seen, notes, overridesHold)
+                : CurrentNotes.OF_ANY_VERSION
+                        .replaceAsync(InnerBucket.require(files), seen, notes, overridesHold)
+                        .exceptionallyCompose(Failures.on(NotFoundException.class, deleted -> failedFuture(missing())));
     }
 
     private static CompletableFuture<FileInfo> repeat(int number, Supplier<CompletableFuture<FileInfo>> attempt) {
