@@ -12,6 +12,7 @@ import io.keplerfs.sim.whole.Workload;
 import io.keplerfs.sim.whole.World;
 import io.keplerfs.sim.workloads.FileWorkload;
 import io.keplerfs.sim.workloads.PlannedPool;
+import io.keplerfs.sim.workloads.RepeatedRecordsWorkload;
 import java.time.Duration;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -102,6 +103,9 @@ public final class Simulation {
 
         repeat(plan.callMillis, files::step);
         others.forEach((feature, workload) -> repeat(WORKLOAD_PAUSE_MILLIS, () -> during(feature, workload.step())));
+        Optional<Workload> records =
+                plan.repeatsOldWrites ? Optional.of(new RepeatedRecordsWorkload(this)) : Optional.empty();
+        records.ifPresent(workload -> repeat(WORKLOAD_PAUSE_MILLIS, workload::step));
         if (plan.aim == null) {
             plan.script().forEach(step -> world.loop.after(step.at(), () -> take(step.subject(), step.time())));
         } else {
@@ -125,6 +129,7 @@ public final class Simulation {
         if (!owners().isEmpty()) {
             files.check();
             pool.check();
+            records.ifPresent(Workload::check);
             others.values().forEach(Workload::check);
             pool.files.remove(plan.cleansUp || losses.any());
             invariants.everyRepairEnds();

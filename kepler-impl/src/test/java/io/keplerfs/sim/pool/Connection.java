@@ -138,6 +138,10 @@ final class Connection extends VirtualEnvironment implements SimThreads.Carrier 
         return keptWrites;
     }
 
+    boolean isOneRequest() {
+        return isOneRequest;
+    }
+
     /** Whether it gives the writes their ids. */
     boolean makesIds() {
         return ids != null;

@@ -1,15 +1,22 @@
 package io.keplerfs.sim.pool;
 
+import static java.util.concurrent.CompletableFuture.completedFuture;
 import static java.util.concurrent.CompletableFuture.failedFuture;
 
 import io.keplerfs.Bucket;
+import io.keplerfs.Copy;
 import io.keplerfs.DeleteOptions;
+import io.keplerfs.Deletion;
 import io.keplerfs.Durability;
 import io.keplerfs.FileInfo;
 import io.keplerfs.ForbiddenException;
 import io.keplerfs.KeplerCluster;
+import io.keplerfs.KeplerException;
 import io.keplerfs.NotFoundException;
+import io.keplerfs.Notes;
+import io.keplerfs.PartInfo;
 import io.keplerfs.PartUpload;
+import io.keplerfs.Piece;
 import io.keplerfs.PreconditionFailedException;
 import io.keplerfs.PutOptions;
 import io.keplerfs.Versions;
@@ -20,6 +27,9 @@ import io.keplerfs.sim.whole.WholeNode;
 import io.keplerfs.values.VersionId;
 import java.io.ByteArrayInputStream;
 import java.lang.reflect.Method;
+import java.time.Instant;
+import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.OptionalLong;
@@ -44,6 +54,9 @@ final class Request {
     private final Object[] arguments;
     private final long firstSentMillis;
     private final OptionalLong sentAtMillis;
+    /** Whether it travels as the only file of a bulk request. */
+    private final boolean isBulk;
+
     private @Nullable String answer;
 
     private Request(
@@ -53,7 +66,8 @@ final class Request {
             Function<KeplerCluster, Object> target,
             Method method,
             Object[] arguments,
-            Supplier<VersionId> ids) {
+            Supplier<VersionId> ids,
+            boolean isWholeCall) {
         this.pool = pool;
         this.pair = pair;
         this.origin = origin;
@@ -63,7 +77,8 @@ final class Request {
         hasLedger = pool.plan.hasLedger(origin);
         Optional<VersionId> chosen = idIn(arguments);
         id = chosen.orElseGet(ids);
-        boolean tellsTime = chosen.isPresent() || id.notBeforeMillis().isEmpty();
+        isBulk = fitsBulk(isWholeCall) && pool.world.oneIn(3);
+        boolean tellsTime = isBulk || chosen.isPresent() || id.notBeforeMillis().isEmpty();
         firstSentMillis = origin.clusterMillis();
         sentAtMillis = tellsTime ? OptionalLong.of(firstSentMillis) : OptionalLong.empty();
     }
@@ -83,7 +98,8 @@ final class Request {
                 && (hasOptions || (changesNotes(method) && origin.cluster() instanceof Patience.Follower));
         return onAnyNode(pair.bucket, pair.key(file), target)
                 .filter(any -> hasId)
-                .map(found -> new Request(sender.pool, pair, origin, found, method, arguments, ids));
+                .map(found -> new Request(
+                        sender.pool, pair, origin, found, method, arguments, ids, sender.connection.isOneRequest()));
     }
 
     /** Finds the same object of the API on another node. */
@@ -96,6 +112,15 @@ final class Request {
             return Optional.of(cluster -> cluster.bucket(bucket).partUploads().get(key, upload.id()));
         }
         return Optional.empty();
+    }
+
+    /** A file system needs more of a copy than a bulk request tells. */
+    private boolean fitsBulk(boolean isWholeCall) {
+        return name().equals("deleteAsync")
+                || (isWholeCall
+                        && name().equals("joinAsync")
+                        && arguments[1] instanceof List<?> pieces
+                        && pieces.size() == 1);
     }
 
     static Optional<VersionId> idIn(Object[] arguments) {
@@ -151,10 +176,55 @@ final class Request {
     CompletableFuture<?> sendTo(WholeNode node, boolean asRetry) {
         boolean isRetry = asRetry || Stream.of(arguments).anyMatch(Request::isRetry);
         Object[] sent = Stream.of(arguments).map(any -> withId(any, isRetry)).toArray();
-        Patience client = patienceOf(new ClientRequest(Optional.of(id), isRetry, sentAtMillis));
-        CompletableFuture<?> result =
-                pool.world.call(node, cluster -> invoke(target.apply(client.bind(cluster)), method, sent));
+        // A bulk request has the ids in its body, and its retry tells the gateway nothing else.
+        Patience client = Patience.ENDLESS.withRequest(
+                Optional.of(new ClientRequest(Optional.of(id).filter(own -> !isBulk), isRetry, sentAtMillis))
+                        .filter(request -> !isBulk || !isRetry));
+        CompletableFuture<?> result = pool.world.call(
+                node,
+                cluster -> isBulk
+                        ? sendInBulk(client.bind(cluster), sent)
+                        : invoke(target.apply(client.bind(cluster)), method, sent));
         return result.whenComplete((value, failure) -> compare(node, value, CompletionFailures.unwrap(failure)));
+    }
+
+    /** Completes as the single call would.  */
+    private CompletableFuture<Object> sendInBulk(KeplerCluster cluster, Object[] sent) {
+        pool.world.count("bulk request");
+        Bucket bucket = target.apply(cluster) instanceof Bucket same ? same : cluster.bucket(pair.bucket);
+        String key = (String) sent[0];
+        if (sent[sent.length - 1] instanceof PutOptions options) {
+            Copy copy = new Copy((Piece) ((List<?>) sent[1]).get(0), key, options);
+            return bucket.copyBatchAsync(List.of(copy))
+                    .thenApply(results -> results.get(0))
+                    .thenCompose(result -> orFailure(
+                            result.failure(), receiptOf(key, result.version().orElse(id))));
+        }
+        Optional<VersionId> version =
+                Optional.of(sent[1]).filter(VersionId.class::isInstance).map(VersionId.class::cast);
+        return bucket.deleteBatchAsync(List.of(new Deletion(key, version, (DeleteOptions) sent[sent.length - 1])))
+                .thenApply(results -> results.get(0))
+                .thenCompose(result ->
+                        orFailure(result.failure(), version.isPresent() ? result.removed() : result.deleted()));
+    }
+
+    /** A bulk copy tells only its id. */
+    private FileInfo receiptOf(String key, VersionId version) {
+        return new FileInfo(
+                pair.bucket,
+                key,
+                0,
+                version,
+                FileInfo.DEFAULT_CONTENT_TYPE,
+                Map.of(),
+                Instant.EPOCH,
+                Optional.empty(),
+                Notes.NONE,
+                false);
+    }
+
+    private static CompletableFuture<Object> orFailure(Optional<KeplerException> failure, Object result) {
+        return failure.isPresent() ? failedFuture(failure.get()) : completedFuture(result);
     }
 
     private static boolean isRetry(Object argument) {
@@ -169,20 +239,6 @@ final class Request {
             return isRetry ? options.retryOf(id) : options.withVersion(id);
         }
         return argument;
-    }
-
-    private static Patience patienceOf(ClientRequest request) {
-        return new Patience() {
-            @Override
-            public boolean isOver() {
-                return false;
-            }
-
-            @Override
-            public Optional<ClientRequest> request() {
-                return Optional.of(request);
-            }
-        };
     }
 
     /** Whether this failure, or null for a success, tells what has become of a write. */
@@ -216,9 +272,9 @@ final class Request {
         }
     }
 
-    /** A fast write is answered before any owner is asked. The answer to a change of notes describes the file as it is. */
+    /** A fast write is answered before any owner is asked. */
     private String describe(@Nullable Object value) {
-        return isFast() || changesNotes(method) ? "done" : outcomeIn(value);
+        return isFast() ? "done" : outcomeIn(value);
     }
 
     /** What the result of a write tells about its outcome. */
@@ -227,6 +283,8 @@ final class Request {
             return "version %s of %d bytes at %s%s"
                     .formatted(
                             file.version(), file.sizeBytes(), file.modifiedAt(), file.versioned() ? ", versioned" : "");
+        } else if (value instanceof PartInfo part) {
+            return "part of %d bytes at %s".formatted(part.sizeBytes(), part.modifiedAt());
         } else if (value instanceof Optional<?> removed) {
             return removed.isPresent() ? "removed" : "no such version";
         }

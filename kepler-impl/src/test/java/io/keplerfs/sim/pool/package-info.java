@@ -5,7 +5,7 @@
  * Pool               the files, and the meetings of callers on them. Its Surroundings are the plan
  *     Caller         makes each Kind of change through a Bucket, a Tenant wrapper or a Path, and records a Call
  *     Connection     carries the requests of a caller, which are slow, arrive twice, or end with an interrupt or a death
- *     Request            one write of a remote client, whose definite answers must all be the same
+ *     Request            one write of a remote client, alone or in a bulk request, whose definite answers must all be the same
  *     RepeatingProxy     sends copies of requests through any node, at any later time
  *     Sequences          the calls in a row that random meetings rarely make
  *     Watcher        follows the directory of the files with a WatchService
