@@ -244,12 +244,20 @@ public class MemorySnapshot implements Store.Snapshot {
 
     @Override
     public final List<Backlog> backlog() {
+        return backlogByPriority(tables().queue.values().stream());
+    }
+
+    @Override
+    public final List<Backlog> backlogOf(String kind) {
+        return backlogByPriority(
+                tables().queue.values().stream().filter(task -> task.kind().equals(kind)));
+    }
+
+    private static List<Backlog> backlogByPriority(Stream<QueueRow> tasks) {
         Map<Priority, List<QueueRow>> byPriority = new EnumMap<>(Priority.class);
-        tables().queue
-                .values()
-                .forEach(task -> byPriority
-                        .computeIfAbsent(task.priority(), first -> new ArrayList<>())
-                        .add(task));
+        tasks.forEach(task -> byPriority
+                .computeIfAbsent(task.priority(), first -> new ArrayList<>())
+                .add(task));
         return byPriority.values().stream().map(MemorySnapshot::backlog).toList();
     }
 

@@ -75,11 +75,19 @@ public record RepairSummary(
         return moves.leftBytes() > 0 ? moves : hints();
     }
 
-    /** A node that returns finds out what it lacks, while the others have hints for the same chunks. So only the larger part counts. */
+    /**
+     * A node that returns finds out what it lacks, while the others have hints for the same chunks. So only the bytes of the larger
+     * part count. The smaller part may still know of more chunks that are in danger.
+     */
     private NodeReport.Queued hints() {
         NodeReport.Queued own = sum(copies -> copies.hintsAreOwn() ? copies.hints() : NodeReport.Queued.NONE);
         NodeReport.Queued forOthers = sum(copies -> copies.hintsAreOwn() ? NodeReport.Queued.NONE : copies.hints());
-        return own.leftBytes() > forOthers.leftBytes() ? own : forOthers;
+        NodeReport.Queued larger = own.leftBytes() > forOthers.leftBytes() ? own : forOthers;
+        return new NodeReport.Queued(
+                Math.max(own.lackingChunks(), forOthers.lackingChunks()),
+                Math.max(own.lastCopyChunks(), forOthers.lastCopyChunks()),
+                larger.doneBytes(),
+                larger.leftBytes());
     }
 
     /** Chunks that may lack a copy and are not counted in {@link #work}. */

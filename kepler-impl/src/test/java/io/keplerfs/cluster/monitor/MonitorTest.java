@@ -81,8 +81,20 @@ class MonitorTest {
                 .isEqualTo(100);
     }
 
+    @Test
+    void aChunkWithOneCopyCountsAlsoInTheSmallerPartOfARepair() {
+        Map<NodeId, NodeReport.Copies> answers = Map.of(
+                NODE, hints(98, true), new NodeId(new UUID(0, 2)), hints(new NodeReport.Queued(1, 1, 0, 5), false));
+
+        assertThat(new RepairSummary(7, answers, List.of(), Optional.empty(), 0, List.of()).work())
+                .isEqualTo(new NodeReport.Queued(1, 1, 0, 98));
+    }
+
     private static NodeReport.Copies hints(long bytes, boolean areOwn) {
-        NodeReport.Queued hints = new NodeReport.Queued(1, 0, 0, bytes);
+        return hints(new NodeReport.Queued(1, 0, 0, bytes), areOwn);
+    }
+
+    private static NodeReport.Copies hints(NodeReport.Queued hints, boolean areOwn) {
         return new NodeReport.Copies(
                 0, 0, false, NodeReport.Queued.NONE, hints, 50, false, Map.of(), Map.of(), 0, areOwn);
     }
