@@ -4,11 +4,15 @@ window.planted = (() => {
   const answers = new Map();
   const realFetch = fetch;
   let filesPerPage;
+  let unknownField;
 
   window.fetch = async (address, options) => {
     const url = new URL(address, location.href);
     const answer = answers.get(url.pathname)?.(url);
     if (answer) return answer;
+    if (unknownField && JSON.parse(options?.body ?? '{}')[unknownField]) {
+      return problem(400, 'invalid-request', `unknown field '${unknownField}'. Allowed are name, rights`);
+    }
     if (PAGED.test(url.pathname) && url.search) url.searchParams.set('limit', 2);
     if (filesPerPage && url.searchParams.has('delimiter')) url.searchParams.set('limit', filesPerPage);
     return realFetch(url, options);
@@ -21,6 +25,7 @@ window.planted = (() => {
   return {
     noRoute: path => answers.set(path, () => problem(404, 'no-such-route')),
     refuse: (path, status, kind, detail) => answers.set(path, () => problem(status, kind, detail)),
+    refuseField: name => (unknownField = name),
     listFilesBy: count => (filesPerPage = count),
     forget: path => answers.delete(path),
   };

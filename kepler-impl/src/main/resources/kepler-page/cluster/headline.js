@@ -1,5 +1,6 @@
 // The sentence that says how the cluster is. The first rule that holds wins.
-import { duration, percent, plural, sum } from '../ui/format.js';
+import { asSentence } from '../net/problem.js';
+import { capital, duration, percent, plural, sum } from '../ui/format.js';
 import { isBackupInTrouble } from './followers.js';
 import { copiesOf, holdsData, isAway } from './state.js';
 
@@ -25,7 +26,6 @@ export function headlineOf(state) {
 
 const say = (tone, title, text) => ({ tone, title, text });
 const inWords = count => ['no', 'one', 'two', 'three', 'four', 'five'][count] ?? String(count);
-const capital = text => text.replace(/^./, first => first.toUpperCase());
 const verb = (subjects, one, many) => (subjects.length === 1 ? one : many);
 const everyFileHas = copies => `Every file has its ${copies === 1 ? 'one replica' : `${copies} replicas`}`;
 
@@ -172,8 +172,7 @@ function backupBehind({ mirrors }) {
   if (late.length === 0) return null;
   const buckets = new Set(late.map(mirror => mirror.bucket));
   const which = buckets.size > MAX_NAMES ? `${buckets.size} buckets` : [...buckets].join(', ');
-  const text = `${capital(late[0].warning).replace(/\.?$/, '.')} ${GOES_ON}`;
-  return say('warn', `The backup of ${which} is behind`, text);
+  return say('warn', `The backup of ${which} is behind`, `${asSentence(late[0].warning)} ${GOES_ON}`);
 }
 
 function checking({ repair, nodes }) {

@@ -1,9 +1,9 @@
 // The table of nodes. It has all the facts of the ring.
 import { useLayoutEffect, useMemo, useState } from 'preact/hooks';
-import { byName, bytes, percent, plural } from '../ui/format.js';
+import { byName, bytes, percent, plural, sum } from '../ui/format.js';
 import { html } from '../ui/html.js';
 import { Spacer, rowHeight, useVisibleRows } from '../ui/visible-rows.js';
-import { Icon } from '../ui/widgets.js';
+import { Icon, SearchField } from '../ui/widgets.js';
 import { Sparkline, TRAFFIC_LINES, peakOf } from './charts.js';
 import { NodeDetails } from './node-details.js';
 import { isPresent, worstFirst } from './state.js';
@@ -46,8 +46,8 @@ export function Nodes({ state, chosen, toggle }) {
 
 function Compression({ members }) {
   const all = members.map(member => member.compression).filter(Boolean);
-  const saved = all.reduce((total, node) => total + node.savedBytes, 0);
-  const pending = all.reduce((total, node) => total + (node.enabled ? node.pendingBytes : 0), 0);
+  const saved = sum(all, node => node.savedBytes);
+  const pending = sum(all, node => (node.enabled ? node.pendingBytes : 0));
   return all.length > 0 && html`
     <span class="faint num">Compression saves ${bytes(saved)}${pending > 0 && `, ${bytes(pending)} pending`}</span>`;
 }
@@ -63,11 +63,8 @@ function Search({ search, setSearch }) {
     return () => removeEventListener('keydown', focusOnSlash);
   }, []);
   return html`
-    <label class="find">
-      <${Icon} name="search"/>
-      <input id="find-nodes" type="search" placeholder="Name, zone or state" value=${search}
-        aria-label="Find nodes by name, zone or state" onInput=${event => setSearch(event.target.value)}/>
-    </label>`;
+    <${SearchField} id="find-nodes" placeholder="Name, zone or state" label="Find nodes by name, zone or state"
+      value=${search} onSearch=${setSearch}/>`;
 }
 
 function Table({ state, found, chosen, toggle }) {

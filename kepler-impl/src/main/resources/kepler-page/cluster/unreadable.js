@@ -1,6 +1,7 @@
 // Names the files of which no node has a good copy.
 import { folderOf, Name } from '../files/names.js';
 import { request } from '../net/api.js';
+import { inPlainWords } from '../net/problem.js';
 import { folderHref } from '../shell/route.js';
 import { usePages } from '../ui/hooks.js';
 import { html } from '../ui/html.js';
@@ -14,7 +15,7 @@ const loadPage = (after, signal) =>
 const Row = ({ bucket, key, problem }) => html`
   <li key="${bucket}/${key}">
     <a href=${folderHref(bucket, folderOf(key))}><${Name} of="${bucket}/${key}"/></a>
-    <p>${problem}</p>
+    <p>${inPlainWords(problem)}</p>
   </li>`;
 
 /** Loads the names again whenever their `count` changes. */

@@ -11,7 +11,7 @@ import { buckets } from './buckets.js';
 import { copyFile, IF_ABSENT, listPage, readBeginning, readFile, signLink } from './calls.js';
 import { deleteSoon, deleteVersion, isBeingDeleted } from './deletions.js';
 import { noteWritten, publish, refresh, refreshFile } from './listing.js';
-import { asPrefix, baseName, checkKey, checkTyped, folderOf, visible } from './names.js';
+import { asPrefix, baseName, checkKey, checkTyped, folderOf, nameOf, visible } from './names.js';
 import { chooseTargets, freeTarget } from './same-name.js';
 import { readContent, zip } from './zip.js';
 
@@ -124,7 +124,7 @@ async function copyOne(file, target) {
     return copy;
   } catch (problem) {
     if (problem.kind === 'not-found' && (await refreshFile(file))?.version !== file.version) {
-      throw new Error(`Somebody else wrote or deleted ${visible(baseName(file.key))} in the meantime.`, { cause: problem });
+      throw new Error(`Somebody else wrote or deleted ${nameOf(file)} in the meantime.`, { cause: problem });
     }
     if (problem.kind !== 'precondition-failed') throw problem;
     const [next] = await chooseTargets(target.bucket, [target.key]);
@@ -195,7 +195,7 @@ function askForNewKey(key) {
     checkKey(folderOf(key) + name);
     return folderOf(key) + name.toWellFormed();
   };
-  return ask(FormDialog, { title: `Rename ${visible(baseName(key))}`, action: 'Rename', fields, accept });
+  return ask(FormDialog, { title: `Rename ${nameOf({ key })}`, action: 'Rename', fields, accept });
 }
 
 /** Copies, and then deletes the version that it has copied. Returns the new file, if there is one. */
@@ -207,7 +207,7 @@ export const rename = reporting('The file was not renamed.', async file => {
   if (!copy) return null;
   await reporting('The file has its new name, but the old name stays too.', async () => {
     await deleteVersion(file);
-    announce(`Renamed to ${visible(baseName(copy.key))}`);
+    announce(`Renamed to ${nameOf(copy)}`);
   })();
   publish();
   return copy;

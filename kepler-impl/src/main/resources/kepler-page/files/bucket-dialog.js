@@ -94,7 +94,8 @@ function quotaOf(values) {
 
 function Changes({ bucket, settings, usage, close }) {
   // Only what the user has changed in the fields is sent.
-  const [limits] = useState(textsOf(usage?.quota));
+  const seen = useRef(usage?.quota);
+  const limits = textsOf(seen.current);
   const form = useRef();
   // The form takes the place of the button that has the focus.
   useLayoutEffect(() => form.current.elements[0].focus(), []);
@@ -103,7 +104,7 @@ function Changes({ bucket, settings, usage, close }) {
   const hasFields = hasQuotaFields || mayChangeSettings(bucket);
   const { submit, error } = useForm(async ({ versioning = settings.versioning, ...typed }) => {
     const isNewQuota = Object.keys(typed).some(field => typed[field] !== limits[field]);
-    if (isNewQuota) await changeQuota(bucket, quotaOf(typed));
+    if (isNewQuota) seen.current = await changeQuota(bucket, seen.current, quotaOf(typed));
     if (versioning !== settings.versioning) await changeVersioning(bucket, settings.versioning, versioning);
     announce('Saved');
     close();

@@ -8,7 +8,7 @@ import { useStore } from '../ui/store.js';
 import { guardWork } from '../ui/unfinished.js';
 import { deleteFile } from './calls.js';
 import { noteDeleted, publish, refresh, refreshFile } from './listing.js';
-import { baseName, visible } from './names.js';
+import { theyWere } from './names.js';
 
 const UNDO_MILLIS = 8000;
 
@@ -74,10 +74,8 @@ export function deleteNow(isWanted) {
 async function deleteAll(entries) {
   const files = filesOf(entries);
   let failures = 0;
-  await Promise.all(files.map(file => inTurn(() => send(file)).catch(problem => {
-    const what = ++failures === 1 ? `${visible(baseName(file.key))} was` : `${plural(failures, 'file')} were`;
-    report(problem, `${what} not deleted.`);
-  })));
+  await Promise.all(files.map(file => inTurn(() => send(file))
+    .catch(problem => report(problem, `${theyWere(++failures, file)} not deleted.`))));
   if (failures === 0) entries.filter(isBeingDeleted).forEach(noteDeleted);
   if (failures < files.length) notices.update({ progress: `${plural(files.length - failures, 'file')} deleted` });
   if (deletions.state.ended >= deletions.state.total) deletions.update({ total: 0, ended: 0 });

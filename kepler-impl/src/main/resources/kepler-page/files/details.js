@@ -10,7 +10,7 @@ import { Dialog, Icon, IconButton } from '../ui/widgets.js';
 import { copyTo, download, remove, rename } from './actions.js';
 import { signLink } from './calls.js';
 import { Copies } from './copies.js';
-import { baseName, folderOf, Name, visible } from './names.js';
+import { baseName, folderOf, Name, nameOf } from './names.js';
 import { NoteFacts } from './notes.js';
 import { Preview } from './preview.js';
 import { restoreDeleted } from './restore.js';
@@ -21,11 +21,13 @@ const LINK_LIFETIMES = [['1 hour', 3600], ['1 day', 86_400], ['7 days', 604_800]
 
 function ShareDialog({ file, close }) {
   const [expiresInSeconds, setLifetime] = useState(86_400);
-  const { value: link, error } = useLoaded(() => signLink(file, { expiresInSeconds }), [expiresInSeconds]);
+  const sign = async () => ({ [expiresInSeconds]: await signLink(file, { expiresInSeconds }) });
+  const { value: links, error } = useLoaded(sign, [expiresInSeconds]);
+  const link = links?.[expiresInSeconds]; // The last link may have another lifetime than the one that is shown.
   const { copy, isCopied } = useClipboard(link);
   const isKept = useVersioning(file.bucket) === 'on';
   return html`
-    <${Dialog} title="Share ${visible(baseName(file.key))}" onClose=${close}>
+    <${Dialog} title="Share ${nameOf(file)}" onClose=${close}>
       <p>Anybody with the link can read this version of the file. It ends early if your key is removed.</p>
       <p class="warn-text" hidden=${isKept}>The link stops working if the file is renamed, replaced or deleted.</p>
       <label class="field">Valid for
@@ -91,15 +93,14 @@ function Facts({ file }) {
 /** Shows one version of a file. `onShow` gets the key of the file to show instead, or null. */
 export function Details({ file, onShow }) {
   const panel = useRef();
-  const name = baseName(file.key);
   const close = () => onShow(null);
   const hasVersions = (useVersioning(file.bucket) ?? 'off') !== 'off' || file.versioned;
   useLayoutEffect(() => panel.current.focus(), []);
   return html`
-    <aside class="details" ref=${panel} tabindex="-1" aria-label="About ${visible(name)}">
+    <aside class="details" ref=${panel} tabindex="-1" aria-label="About ${nameOf(file)}">
       <header>
         <${IconButton} icon="back" kind="back" label="Back to the list" onClick=${close}/>
-        <h2><${Name} of=${name}/></h2>
+        <h2><${Name} of=${baseName(file.key)}/></h2>
         <${IconButton} icon="close" label="Close" onClick=${close}/>
       </header>
       <${Preview} file=${file}/>

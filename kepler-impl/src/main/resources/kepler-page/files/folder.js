@@ -2,11 +2,11 @@
 import { useEffect, useLayoutEffect, useMemo, useState } from 'preact/hooks';
 import { may } from '../net/rights.js';
 import { folderHref, openFolder } from '../shell/route.js';
-import { bytes, number, plural, sum } from '../ui/format.js';
+import { atLeast, bytes, sum } from '../ui/format.js';
 import { useLoaded, useWindowEvent } from '../ui/hooks.js';
 import { html } from '../ui/html.js';
 import { useStore } from '../ui/store.js';
-import { Icon } from '../ui/widgets.js';
+import { Icon, SearchField } from '../ui/widgets.js';
 import { DropZone, pickAndUpload } from '../uploads/picking.js';
 import { UploadTray } from '../uploads/tray.js';
 import { copyTo, download, newFolder, remove } from './actions.js';
@@ -24,7 +24,7 @@ const BY_NAME = { field: 'key', isDescending: false };
 
 function countOf(entries, hasMore) {
   const folders = entries.filter(entry => entry.isFolder).length;
-  const say = (count, noun) => count > 0 && (hasMore ? `${number(count)}+ ${noun}s` : plural(count, noun));
+  const say = (count, noun) => count > 0 && atLeast(count, noun, hasMore);
   return [say(folders, 'folder'), say(entries.length - folders, 'file')].filter(Boolean).join(', ');
 }
 
@@ -69,11 +69,8 @@ const UploadButton = ({ bucket, prefix }) => may('write', bucket) && html`
 
 const Tools = ({ bucket, prefix, showsDeleted, search, onSearch }) => html`
   <div class="tools">
-    <label class="find">
-      <${Icon} name="search"/>
-      <input id="search" type="search" placeholder="Name begins with…" aria-label="Show names that begin with"
-        autocomplete="off" autocapitalize="off" value=${search} onInput=${event => onSearch(event.target.value)}/>
-    </label>
+    <${SearchField} id="search" placeholder="Name begins with…" label="Show names that begin with" value=${search}
+      onSearch=${onSearch}/>
     <span class="gap"></span>
     ${!showsDeleted && may('write', bucket) && html`
       <button class="new-folder" aria-label="New folder" onClick=${() => newFolder(bucket, prefix)}>

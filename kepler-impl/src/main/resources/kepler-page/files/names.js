@@ -1,3 +1,4 @@
+import { plural } from '../ui/format.js';
 import { html } from '../ui/html.js';
 
 const MAX_KEY_BYTES = 1024;
@@ -12,6 +13,11 @@ export const folderOf = key => key.slice(0, key.lastIndexOf('/') + 1);
 export const visible = name => name
   .replace(INVISIBLE, character => `\\u${character.codePointAt(0).toString(16).padStart(4, '0')}`)
   .replace(/^\s+|\s+$/g, spaces => '␣'.repeat(spaces.length)) || '(no name)';
+
+export const nameOf = ({ key }) => visible(baseName(key));
+
+/** Begins a sentence about so many files. If there is only one, it is `file`. */
+export const theyWere = (count, file) => (count === 1 ? `${nameOf(file)} was` : `${plural(count, 'file')} were`);
 
 export const Name = ({ of }) => html`<bdi>${visible(of)}</bdi>`;
 

@@ -7,7 +7,7 @@ import { html } from '../ui/html.js';
 import { useStore } from '../ui/store.js';
 import { Icon } from '../ui/widgets.js';
 import { readBeginning, signLink } from './calls.js';
-import { baseName, visible } from './names.js';
+import { nameOf } from './names.js';
 
 const MAX_IMAGE_BYTES = 20e6;
 const TEXT_BYTES = 64_000;
@@ -65,7 +65,7 @@ function LinkedPreview({ file, kind, label }) {
 export function Preview({ file }) {
   const origin = useStore(connection, state => state.origin);
   const kind = kindOf(file);
-  const label = `Preview of ${visible(baseName(file.key))}`;
+  const label = `Preview of ${nameOf(file)}`;
   if (file.sizeBytes === 0) return html`<${Placeholder}>This file is empty.<//>`;
   if (kind === 'image' && file.sizeBytes > MAX_IMAGE_BYTES) {
     return html`<${Placeholder}>No preview for images above ${bytes(MAX_IMAGE_BYTES)}.<//>`;

@@ -6,10 +6,8 @@ import { filesIn, MAX_FILES, reporting } from './actions.js';
 import { copyFile, IF_ABSENT } from './calls.js';
 import { listDeletedPage, newestIdOf } from './history.js';
 import { noteWritten, publish, refresh, refreshFile } from './listing.js';
-import { baseName, visible } from './names.js';
+import { nameOf, theyWere } from './names.js';
 import { loadSettings } from './settings.js';
-
-const nameOf = file => visible(baseName(file.key));
 
 /** The first entry of each restore that runs. */
 const running = new Set();
@@ -76,7 +74,7 @@ export const restoreDeleted = restoring('Restoring has stopped.', async entries 
   publish();
   refresh();
   if (spared.length === 0) return;
-  const what = spared.length === 1 ? `${nameOf(spared[0])} was` : `${plural(spared.length, 'file')} were`;
+  const what = theyWere(spared.length, spared[0]);
   const them = spared.length === 1 ? 'it' : 'them';
   notices.update({ error: { title: `${what} not restored.`, text: `Somebody else wrote ${them} in the meantime.` } });
 });

@@ -54,10 +54,16 @@ export async function watchUsage(bucket) {
 
 export const countNow = bucket => callOnce('POST', `/v1/buckets/${bucket}/usage`).then(note);
 
-/** `json` has the limits `bytes` and `files`. Without either, the quota ends. */
-export function changeQuota(bucket, json) {
+/** Replaces the quota that the user has seen by the limits `bytes` and `files` of `json`, or by none. Returns the new one. */
+export async function changeQuota(bucket, seen, json) {
+  await loadUsage(bucket);
+  if (JSON.stringify(usages.state.byBucket.get(bucket).quota) !== JSON.stringify(seen)) {
+    throw new Error('Somebody else changed the quota, so nothing was saved. Cancel, and open it again.');
+  }
   const path = `/v1/buckets/${bucket}/quota`;
-  return (Object.keys(json).length > 0 ? callOnce('PUT', path, { json }) : callOnce('DELETE', path)).then(note);
+  const usage = await (Object.keys(json).length > 0 ? callOnce('PUT', path, { json }) : callOnce('DELETE', path));
+  note(usage);
+  return usage.quota;
 }
 
 /** Shows how much of the nearer limit is used. */

@@ -5,6 +5,7 @@ import { reloadSession } from '../net/api.js';
 import { session } from '../net/session.js';
 import { useClipboard } from '../ui/clipboard.js';
 import { ask, Field, FormDialog, Question } from '../ui/dialogs.js';
+import { useWindowEvent } from '../ui/hooks.js';
 import { html } from '../ui/html.js';
 import { announce, dismissOutcomes, report } from '../ui/notices.js';
 import { Dialog, IconButton } from '../ui/widgets.js';
@@ -24,6 +25,7 @@ function CopiedField({ label, name, value }) {
 
 function SecretDialog({ name, id, secret, token, close }) {
   const [isAsking, setAsking] = useState(false);
+  useWindowEvent('beforeunload', event => event.preventDefault());
   return html`
     <${Dialog} title="The key of ${visible(name)}" onClose=${() => setAsking(true)}>
       <p>Copy it now. Nobody can show you its secret again.</p>

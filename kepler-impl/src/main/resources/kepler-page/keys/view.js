@@ -4,10 +4,10 @@ import { Name, visible } from '../files/names.js';
 import { clusterMillis } from '../net/api.js';
 import { may } from '../net/rights.js';
 import { session } from '../net/session.js';
-import { byName, dateAndTime, number, plural } from '../ui/format.js';
+import { atLeast, byName, dateAndTime } from '../ui/format.js';
 import { usePages } from '../ui/hooks.js';
 import { html } from '../ui/html.js';
-import { Icon, IconButton, MoreButton } from '../ui/widgets.js';
+import { Icon, IconButton, MoreButton, SearchField } from '../ui/widgets.js';
 import { changeKey, newKey, removeKey } from './actions.js';
 import { listKeys } from './calls.js';
 import { RIGHTS } from './form.js';
@@ -39,14 +39,8 @@ function KeyList() {
   if (pages.length === 1 && !loadMore) keys.sort((one, other) => byName(one.name, other.name));
   return html`
     <div class="tools">
-      <label class="find">
-        <${Icon} name="search"/>
-        <input type="search" placeholder="Name or id" aria-label="Find keys by name or id" autocomplete="off"
-          autocapitalize="off" value=${search} onInput=${event => setSearch(event.target.value)}/>
-      </label>
-      <span class="count" role="status">
-        ${pages.length > 0 && (loadMore ? `${number(keys.length)}+ keys` : plural(keys.length, 'key'))}
-      </span>
+      <${SearchField} placeholder="Name or id" label="Find keys by name or id" value=${search} onSearch=${setSearch}/>
+      <span class="count" role="status">${pages.length > 0 && atLeast(keys.length, 'key', loadMore)}</span>
       <span class="gap"></span>
       <button class="main" onClick=${() => newKey(note)}><${Icon} name="plus"/>New key</button>
     </div>

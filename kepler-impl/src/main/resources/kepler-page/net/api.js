@@ -1,12 +1,9 @@
 // Calls the HTTP API on the connected node, with the key of the session.
 import { notices } from '../ui/notices.js';
-import { checkConnection, connection, noteAnswer, noteCluster, passHeader } from './connection.js';
+import { CHECK_MILLIS, checkConnection, connection, noteAnswer, noteCluster, passHeader, requireNode } from './connection.js';
 import { Problem } from './problem.js';
 import { changeUser, NOBODY, session, userSignal } from './session.js';
 import { backoffMillis, sleep, whenAborted } from './waiting.js';
-
-/** A machine that loses power closes no connection. So a slow call makes the page check its node this often. */
-const CHECK_MILLIS = 10_000;
 
 const REFUSALS = {
   disabled: 'This key is disabled. An operator can enable it again.',
@@ -58,9 +55,10 @@ const readJson = response => (response.status === 204 ? null : response.json());
  * reads an answer that is no JSON. `isEndless` says that a long answer is no sign of trouble.
  */
 export async function request(method, path, options = {}) {
+  const stopped = withUser(options.signal);
+  await requireNode(stopped);
   const { origin } = connection.state;
   const { token } = session.state;
-  const stopped = withUser(options.signal);
   const moved = new AbortController();
   const unsubscribe = connection.subscribe(() => connection.state.origin !== origin && moved.abort());
   const watchdog = options.isEndless ? undefined : setInterval(checkConnection, CHECK_MILLIS);
@@ -128,7 +126,7 @@ export const callOnce = (method, path, options) => retry(() => request(method, p
 
 async function askSession(send, token) {
   const answer = await send('GET', '/v1/session', { token });
-  noteCluster(answer.page);
+  noteCluster(answer);
   return answer;
 }
 

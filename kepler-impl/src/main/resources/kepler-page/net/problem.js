@@ -1,4 +1,6 @@
 // Turns the errors of docs/reference/http.md into sentences that say what to do.
+import { capital } from '../ui/format.js';
+
 const SENTENCES = {
   'unreachable': () => 'The node does not answer.',
   'unavailable': () => 'Too few nodes answer; nothing was changed.',
@@ -27,16 +29,16 @@ function unauthorized({ detail }) {
     : 'Your key is not valid any more. Sign in again.';
 }
 
-/** The node cannot tell whether a write has happened, because a later one has replaced it. Asking again never helps. */
-const OVERTAKEN = /an earlier attempt may have (been accepted and overwritten|written version)/;
+/** The node cannot tell what became of a write, because later ones have replaced it. Asking again never helps. */
+const OVERTAKEN = /an earlier attempt (may have|has written)/;
 
-/** A node also tells programmers what to call, in parentheses. */
-const FOR_PROGRAMMERS = / \((without a gateway([^()]|\(\))*|[a-z]+[A-Z][a-z]\w*)\)/g;
+/** A node also tells programmers what to call, in parentheses after a setting or a command. */
+const FOR_PROGRAMMERS = / \(without a gateway([^()]|\(\))*\)|(?<=[A-Z_]{4}|') \([a-z]+([A-Z][a-z]+)+\)/g;
 
 /** Writes a message of a node for the user of this page. */
 export const inPlainWords = text => text.replace(FOR_PROGRAMMERS, '').replaceAll(/\$keys\b(\/\*)?/g, 'the access keys');
 
-const asSentence = text => inPlainWords(text).replace(/^./, first => first.toUpperCase()).replace(/[^.]$/, '$&.');
+export const asSentence = text => capital(inPlainWords(text)).replace(/[^.]$/, '$&.');
 
 /** A failed call. `kind` is the end of the problem's type, or "unreachable". `detail` has the node's own words. */
 export class Problem extends Error {

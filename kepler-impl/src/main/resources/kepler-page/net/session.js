@@ -5,7 +5,11 @@ import { sleep } from './waiting.js';
 
 export const NOBODY = '';
 
+const cluster = document.querySelector('meta[name=kepler-cluster]').content;
+const kept = () => recall('session', IN_TAB);
+
 export const session = new Store({
+  cluster, // the mark of the only cluster that may get the key. After a reload, another one may have this address
   auth: null, // "open" or "keys", once a node has told
   token: null,
   id: null,
@@ -13,10 +17,16 @@ export const session = new Store({
   user: NOBODY, // the id of the key whose data the page holds. Without a secret, all callers see the same
   needsKey: false, // whether the page shows the sign-in
   refusal: null, // the sentence that says what has led to the sign-in
-  ...recall('session', IN_TAB),
+  ...(kept()?.cluster === cluster && kept()),
 });
 
-session.subscribe(() => remember('session', { token: session.state.token, user: session.state.user }, IN_TAB));
+session.subscribe(() => {
+  const { state } = session;
+  remember('session', { cluster: state.cluster, token: state.token, user: state.user }, IN_TAB);
+});
+
+// Back can wake an earlier page of this tab, whose user has signed out in a later one.
+addEventListener('pageshow', ({ persisted }) => persisted && kept()?.token !== session.state.token && signOut());
 
 const listeners = [];
 let calls = new AbortController();

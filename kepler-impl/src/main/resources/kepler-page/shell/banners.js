@@ -2,6 +2,7 @@ import { useEffect, useRef, useState } from 'preact/hooks';
 import { cluster } from '../cluster/state.js';
 import { deletions } from '../files/deletions.js';
 import { connection, tryNow } from '../net/connection.js';
+import { asSentence } from '../net/problem.js';
 import { session } from '../net/session.js';
 import { clock, duration, number, plural } from '../ui/format.js';
 import { html } from '../ui/html.js';
@@ -32,7 +33,7 @@ const Banner = ({ tone = '', title, onClose, action, children }) => html`
   </div>`;
 
 function ConnectionBanner() {
-  const { label, leftLabel, lostAt, retryAt } = useStore(connection);
+  const { label, leftLabel, lostAt, retryAt, isReplaced } = useStore(connection);
   const leftState = useStore(cluster, state => state.members.find(member => member.label === leftLabel)?.state);
   const wasAway = useRef(false);
   useEffect(() => {
@@ -44,6 +45,7 @@ function ConnectionBanner() {
     return html`
       <${Banner} tone="bad" title="No node answers." action=${html`<button onClick=${tryNow}>Try now</button>`}>
         What you see is from ${clock(lostAt)}. Uploads wait. <${Countdown} until=${retryAt}/>
+        ${isReplaced && ' Another cluster has this address now. Reload to use that one.'}
       <//>`;
   }
   return leftLabel && html`
@@ -54,8 +56,7 @@ function ConnectionBanner() {
 
 function KeyBanner() {
   const problem = useStore(cluster, state => state.health?.keyProblem);
-  return problem && html`
-    <${Banner} tone="bad" title="Check the encryption keys.">${problem.replace(/^./, first => first.toUpperCase())}.<//>`;
+  return problem && html`<${Banner} tone="bad" title="Check the encryption keys.">${asSentence(problem)}<//>`;
 }
 
 function MissingBanner() {

@@ -39,10 +39,14 @@ export function duration(seconds) {
 export const rate = bytesPerSecond => `${bytes(bytesPerSecond)}/s`;
 export const number = value => String(Math.round(value)).replace(/\B(?=(\d{3})+$)/g, '\u2009');
 export const plural = (count, one, many = `${one}s`) => withUnit(number(count), count === 1 ? one : many);
+export const capital = text => text.replace(/^./, first => first.toUpperCase());
 export const percent = share => withUnit((share * 100).toFixed(share >= 0.0995 ? 0 : 1), '%');
 export const clock = time => CLOCK.format(new Date(time));
 export const dateAndTime = time => DATE_AND_TIME.format(new Date(time));
 export const dateAndSecond = time => DATE_AND_SECOND.format(new Date(time));
+
+/** The count of a list that may have further pages. */
+export const atLeast = (count, noun, hasMore) => (hasMore ? `${number(count)}+ ${noun}s` : plural(count, noun));
 
 /** Compares names so that node-2 comes before node-10. */
 export const byName = new Intl.Collator('en', { numeric: true }).compare;

@@ -38,6 +38,13 @@ export const IconButton = ({ icon, label, kind = '', ...attributes }) => html`
     <${Icon} name=${icon}/>
   </button>`;
 
+export const SearchField = ({ label, onSearch, ...attributes }) => html`
+  <label class="find">
+    <${Icon} name="search"/>
+    <input type="search" aria-label=${label} autocomplete="off" autocapitalize="off"
+      onInput=${event => onSearch(event.target.value)} ...${attributes}/>
+  </label>`;
+
 /** Stands after a list while `onClick` can load more of it. When it goes, the list gets its focus. */
 export const MoreButton = ({ onClick, children }) => onClick && html`<${Successor} ...${{ onClick, children }}/>`;
 

@@ -1,5 +1,5 @@
 import { noteWritten, refresh } from '../files/listing.js';
-import { baseName, visible } from '../files/names.js';
+import { nameOf } from '../files/names.js';
 import { freeTarget, replacingCondition } from '../files/same-name.js';
 import { NOBODY, session } from '../net/session.js';
 import { announce } from '../ui/notices.js';
@@ -10,8 +10,8 @@ import { abortParts, FileChangedError, fitsStoredParts, Transfer } from './trans
 const RECORD_LIFE_MILLIS = 7 * 86_400_000;
 const RECORD = 'upload.';
 
-/** After these problems, the upload has not changed the file. */
-const REFUSALS = ['precondition-failed', 'forbidden', 'quota-exceeded'];
+/** After these problems, the upload has not changed the file. Its id would get the same refusal again. */
+const REFUSALS = ['precondition-failed', 'forbidden', 'quota-exceeded', 'not-found', 'invalid-request'];
 
 /**
  * One file on its way into the cluster.
@@ -71,7 +71,7 @@ export class Upload {
   }
 
   get name() {
-    return visible(baseName(this.target.key));
+    return nameOf(this.target);
   }
 
   get doneBytes() {
@@ -109,11 +109,10 @@ export class Upload {
   }
 
   async #fail(error) {
-    if (REFUSALS.includes(error.kind)) this.mayBeWritten = false;
+    if (REFUSALS.includes(error.kind)) Object.assign(this, { mayBeWritten: false, versionHeader: null });
     if (error.kind === 'precondition-failed') {
       // "Replace" is about the version that is there while the user is asked, and about no later one.
       this.#replacing = await replacingCondition(this.target);
-      this.versionHeader = null;
       if (error.wasOvertaken) this.#dropParts(); // An upload writes its file once at most.
       this.#become('conflict', error);
       refresh();

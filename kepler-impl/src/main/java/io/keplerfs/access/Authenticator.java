@@ -228,6 +228,14 @@ public final class Authenticator {
                         hmac.hashString("web console of " + origin, UTF_8).toString());
     }
 
+    /** Lets the web console tell clusters apart. It hides their ids, which sign links. Blank before the node has joined a cluster. */
+    public String clusterMark() {
+        return clusterId
+                .get()
+                .map(id -> linkKey(id.toString()).hashString("cluster", UTF_8).toString())
+                .orElse("");
+    }
+
     public boolean isPagePass(String shown, String origin) {
         return pagePasses(origin).anyMatch(right -> isEqual(shown, right));
     }

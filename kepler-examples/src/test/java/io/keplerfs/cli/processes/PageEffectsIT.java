@@ -13,6 +13,8 @@ import io.keplerfs.PutOptions;
 import io.keplerfs.admin.AccessKeyOptions;
 import io.keplerfs.admin.AccessKeys;
 import io.keplerfs.admin.ClusterAdmin;
+import io.keplerfs.admin.Quota;
+import io.keplerfs.admin.Quotas;
 import io.keplerfs.admin.Right;
 import io.keplerfs.admin.Rights;
 import java.io.IOException;
@@ -47,6 +49,8 @@ class PageEffectsIT {
     private static final AtomicInteger BUCKETS = new AtomicInteger();
     private static final String ALL_TRACES =
             "document.body.innerHTML + JSON.stringify([localStorage, sessionStorage, document.cookie, location])";
+    private static final String SAVED_OR_REFUSED =
+            "!document.querySelector('dialog') || document.querySelector('dialog .wrong')";
 
     @AutoClose
     private static Daemons nodes;
@@ -264,6 +268,75 @@ class PageEffectsIT {
     }
 
     @Test
+    void aLinkThatIsSharedWithoutAWarningOutlivesItsFile() throws Exception {
+        put("a.txt", "text/plain", "older than the versioning");
+        cluster.changeBucket(bucket.name(), settings -> settings.withVersioning(BucketSettings.Versioning.ON));
+        openWith().awaitText(".where", "Deleted files");
+        String link = share("a.txt");
+        assertThat(browser.text("dialog")).doesNotContain("stops working");
+
+        put("a.txt", "text/plain", "replaced");
+        bucket.delete("a.txt");
+
+        assertThat(follow(link)).isEqualTo("text/plain older than the versioning");
+    }
+
+    @Test
+    void aLinkIsOfferedOnlyWithTheLifetimeThatIsShown() throws Exception {
+        openWith("a.txt");
+        share("a.txt");
+
+        browser.block("*/v1/links").evaluate("document.querySelector('dialog select').focus()");
+        browser.press("Home").evaluate("probe.drawn()");
+        assertThat(valueOf("link")).isEmpty();
+
+        String link = browser.block().click("Copy link").paste();
+        assertThat(Instant.ofEpochSecond(Long.parseLong(link.replaceFirst(".*expires=(\\d+).*", "$1"))))
+                .isBefore(Instant.now().plusSeconds(3602));
+    }
+
+    /** A browser decides by itself whether it keeps a page for Back. So the test sends the event of one that has. */
+    @Test
+    void backDoesNotUndoASignOutInALaterPage() throws Exception {
+        String wake = "dispatchEvent(new PageTransitionEvent('pageshow', {persisted: true}))";
+        openWith("private.txt").evaluate(wake);
+        browser.click("private.txt").awaitText("pre", "private.txt");
+
+        browser.evaluate("sessionStorage.clear(), " + wake);
+
+        browser.awaitElement(".sign-in");
+        browser.awaitTrue("!(" + ALL_TRACES + ").match(%s)", ROOT + "|private.txt");
+    }
+
+    @Test
+    void anOlderFormOfAQuotaCannotLiftALimitThatWasSetSince() throws Exception {
+        Quotas quotas = ClusterAdmin.of(cluster).quotas();
+        openWith().click("Bucket").fill("[name=files]", "7");
+        quotas.set(bucket.name(), Quota.NONE.withBytes(1000));
+
+        browser.click("Save").awaitTrue(SAVED_OR_REFUSED);
+        assertThat(quotas.usage(bucket.name()).quota()).isEqualTo(Quota.NONE.withBytes(1000));
+
+        browser.click("Cancel").click("Bucket").fill("[name=files]", "7");
+        browser.click("Save").awaitGone("dialog");
+        assertThat(quotas.usage(bucket.name()).quota())
+                .isEqualTo(Quota.NONE.withBytes(1000).withFiles(7));
+    }
+
+    @Test
+    void aNodeOfTheLastReleaseDisablesAKeyAndChangesNoPermissionUnchecked() throws Exception {
+        String id = key("leaked", Rights.NONE).key().id();
+        visit("keys").signIn(ROOT).evaluate("planted.refuseField('expected')");
+        browser.fill("[type=search]", "leaked").click("Change leaked").fill("[name=read]", "logs");
+
+        browser.click("Save").awaitText("dialog .wrong", "older release").click("Cancel");
+        browser.click("Change leaked").click("Disabled").click("Save").awaitGone("dialog");
+
+        assertThat(keys.get(id).rights()).isEqualTo(Rights.NONE);
+        assertThat(keys.get(id).disabled()).isTrue();
+    }
+
+    @Test
     void aSharedTextIsReadAsUtf8() throws Exception {
         put("a.txt", "text/plain", "Grüße");
         openWith();
@@ -330,7 +403,7 @@ class PageEffectsIT {
         browser.click("I have copied it").click("Change shipper").fill("[name=read]", "logs, photos");
         keys.change(id, AccessKeyOptions.unchanged().withRights(reads));
 
-        browser.click("Save").awaitTrue("!document.querySelector('dialog') || document.querySelector('dialog .wrong')");
+        browser.click("Save").awaitTrue(SAVED_OR_REFUSED);
         assertThat(keys.get(id).rights()).isEqualTo(reads);
 
         browser.awaitText("dialog .wrong", "Somebody else changed this key").click("Cancel");
@@ -451,8 +524,10 @@ class PageEffectsIT {
             browser.press("Escape").evaluate("probe.drawn()");
             browser.awaitText("dialog[open]", "Have you copied the key?");
         }
+        assertThat(warnsBeforeLeaving()).isTrue();
 
         browser.click("I have copied it").awaitGone("dialog");
+        assertThat(warnsBeforeLeaving()).isFalse();
     }
 
     @Test
@@ -483,12 +558,13 @@ class PageEffectsIT {
     @Test
     void messagesLeaveOutWhatOnlyProgrammersKnow() {
         String detail =
-                "listing of $keys/*: set MINIMUM_OWNERS (minimumOwners), or evict it (without a gateway, use the action"
+                "listing of $keys/* and plan (finalDraft): set MINIMUM_OWNERS (minimumOwners), or evict it (without a gateway, use the action"
                         + " 'evict' of /actuator/kepler/view in Spring Boot, or cluster.admin().views().evict in Java)";
         visit("keys").evaluate("planted.refuse('/v1/access-keys', 400, 'invalid-request', %s)", detail);
 
         browser.signIn(ROOT).awaitElement(".wrong");
 
-        assertThat(browser.text(".wrong")).isEqualTo("Listing of the access keys: set MINIMUM_OWNERS, or evict it.");
+        assertThat(browser.text(".wrong"))
+                .isEqualTo("Listing of the access keys and plan (finalDraft): set MINIMUM_OWNERS, or evict it.");
     }
 }

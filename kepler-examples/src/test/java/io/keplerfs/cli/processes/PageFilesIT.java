@@ -10,6 +10,7 @@ import io.keplerfs.FileInfo;
 import io.keplerfs.KeplerCluster;
 import io.keplerfs.ListOptions;
 import io.keplerfs.PutOptions;
+import io.keplerfs.values.VersionId;
 import java.awt.image.BufferedImage;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -220,19 +221,19 @@ class PageFilesIT {
     /** The node answers each repetition of the put with 504, because it cannot tell what became of it. */
     @Test
     void aPutThatWasOverwrittenBeforeItsAnswerCameAsksTheUser() throws Exception {
-        resumeAfterLaterPuts(20).click("Keep both");
+        resumeAfterLaterPuts(140).click("Keep both");
 
         awaitFiles("a.txt=second", "a (2).txt=first");
     }
 
     @Test
     void aPutThatTheOwnersStillRememberIsDoneAndSparesTheLaterOne() throws Exception {
-        resumeAfterLaterPuts(1).awaitText(".uploads", "All uploads are done");
+        resumeAfterLaterPuts(20).awaitText(".uploads", "All uploads are done");
 
         awaitFiles("a.txt=second");
     }
 
-    /** The owners of a file remember its last 16 writes. */
+    /** A file keeps the outcomes of its last 128 writes whose callers have chosen the id, as the page does. */
     private Browser resumeAfterLaterPuts(int count) throws IOException {
         Map<String, ?> lost = Map.of("type", "urn:keplerfs:problem:indeterminate", "detail", "planted");
         browser.devTools.on("Fetch.requestPaused", request -> answer(request, 504, lost));
@@ -244,7 +245,8 @@ class PageFilesIT {
                 .awaitText(".sending", "Asking again")
                 .click("Pause a.txt");
         for (int put = 0; put < count; put++) {
-            bucket.put("a.txt", "second".getBytes(UTF_8));
+            VersionId id = VersionId.parse("%012x84b98%015x".formatted(System.currentTimeMillis(), put));
+            bucket.put("a.txt", "second".getBytes(UTF_8), PutOptions.defaults().withVersion(id));
         }
         browser.devTools.call("Fetch.disable", Map.of());
         return browser.click("Resume a.txt");

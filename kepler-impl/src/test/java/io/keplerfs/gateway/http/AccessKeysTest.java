@@ -88,6 +88,39 @@ class AccessKeysTest {
     }
 
     @Test
+    void theConsoleIsNotToldThatAKeyIsWrongWhileItCannotBeChecked() throws Exception {
+        try (RealGateways cluster = RealGateways.withSecret(3)) {
+            cluster.network.isolate(cluster.nodes.get(2).id());
+            Credentials key = cluster.key(Right.READ, "box").credentials();
+            String session = cluster.url(2) + "/v1/session";
+
+            assertThat(cluster.send("GET", session, key, "", "X-Kepler-Page", "none")
+                            .status())
+                    .isEqualTo(503);
+            assertThat(cluster.send("GET", session, key, "").status()).isEqualTo(200);
+        }
+    }
+
+    @Test
+    void aPatchChangesAKeyOnlyIfItHasTheExpectedValues() throws Exception {
+        try (RealGateways cluster = RealGateways.withSecret(1)) {
+            AccessKey key = cluster.key(Right.READ, "box").key();
+            String url = cluster.url(0) + "/v1/access-keys/" + key.id();
+            String patch = "{\"name\":\"new\",\"expected\":{\"expiresAt\":null,\"rights\":{\"read\":[\"%s\"]}}}";
+
+            assertThat(cluster.send("PATCH", url, ROOT, patch.formatted("*")).status())
+                    .isEqualTo(412);
+            assertThat(cluster.keys().get(key.id())).isEqualTo(key);
+            assertThat(cluster.send("PATCH", url + "x", ROOT, patch.formatted("box"))
+                            .status())
+                    .isEqualTo(404);
+            assertThat(cluster.send("PATCH", url, ROOT, patch.formatted("box")).status())
+                    .isEqualTo(200);
+            assertThat(cluster.keys().get(key.id()).name()).isEqualTo("new");
+        }
+    }
+
+    @Test
     void theRightToWorkOfflineStandsBesideTheOthersInJson() throws Exception {
         try (RealGateways cluster = RealGateways.withSecret(1);
                 KeplerCluster client = KeplerCluster.connect(cluster.url(0), ROOT)) {

@@ -25,6 +25,7 @@ import io.keplerfs.gateway.web.message.RefusedRequestException;
 import io.keplerfs.gateway.web.message.RequestText;
 import io.keplerfs.values.VersionId;
 import io.netty.handler.codec.http.HttpHeaderNames;
+import io.netty.handler.codec.http.HttpResponseStatus;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -105,8 +106,14 @@ public final class Admission {
         CompletableFuture<Optional<Problem>> refusal =
                 decide(keyMatters ? shown.map(ShownKey::id).orElse("") : "", check);
         return needed == Permission.PUBLIC || needed == Permission.OPTIONAL_KEY
-                ? refusal.thenApply(ignored -> Optional.empty())
+                ? refusal.thenApply(found -> found.filter(problem -> mustConsoleKnow(problem, exchange)))
                 : refusal;
+    }
+
+    /** The web console would otherwise take a key that cannot be checked for a wrong one, and sign its user out. */
+    private static boolean mustConsoleKnow(Problem problem, Exchange exchange) {
+        return problem.status().equals(HttpResponseStatus.SERVICE_UNAVAILABLE)
+                && BrowserGuard.isFromConsole(exchange.headers());
     }
 
     private CompletableFuture<Optional<Problem>> checkLink(Exchange exchange, RequestTarget target)

@@ -93,7 +93,12 @@ public final class BrowserGuard {
 
     private boolean isConsole(String origin, HttpHeaders request) {
         return access.members().get().flatMap(this::origins).anyMatch(member -> isSame(origin, member))
-                || (request.contains(PASS) && access.authenticator().isPagePass(request.get(PASS), origin));
+                || (isFromConsole(request) && access.authenticator().isPagePass(request.get(PASS), origin));
+    }
+
+    /** Whether a request asks for what only the web console needs. Anybody can say so. */
+    public static boolean isFromConsole(HttpHeaders request) {
+        return request.contains(PASS);
     }
 
     private String pageOf(HttpHeaders request) {
@@ -112,7 +117,7 @@ public final class BrowserGuard {
     /** The {@code pass} and the {@code fallbacks} of the web console, if a member has served it without a proxy. */
     public Optional<JsonObject> describePage(HttpHeaders request) {
         String page = pageOf(request);
-        if (!request.contains(PASS) || !isConsole(page, request)) {
+        if (!isFromConsole(request) || !isConsole(page, request)) {
             return Optional.empty();
         }
         JsonArray fallbacks = new JsonArray();

@@ -66,6 +66,9 @@ final class AccessRoutes {
                     .shownKey(exchange)
                     .ifPresent(key -> json.addProperty("refused", key.disabled() ? "disabled" : "expired"));
         }
+        if (BrowserGuard.isFromConsole(exchange.headers())) {
+            json.addProperty("cluster", access.authenticator().clusterMark());
+        }
         browsers.describePage(exchange.headers()).ifPresent(page -> json.add("page", page));
         exchange.answer(Reply.json(json));
     }

@@ -88,8 +88,8 @@ final class PageAssets {
                 .collect(Collectors.joining("\n"));
     }
 
-    Asset document() {
-        byte[] plain = document.getBytes(UTF_8);
+    Asset document(String clusterMark) {
+        byte[] plain = document.replace("{cluster}", clusterMark).getBytes(UTF_8);
         return new Asset("text/html; charset=utf-8", plain, gzip(plain));
     }
 

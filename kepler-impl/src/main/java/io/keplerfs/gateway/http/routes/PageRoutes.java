@@ -38,7 +38,8 @@ final class PageRoutes {
 
     private Reply document(Exchange exchange) {
         String members = gateway.browsers.sourceOfMembers(exchange.headers());
-        Reply reply = reply(exchange, PageAssets.INSTANCE.document());
+        String cluster = gateway.options.access().authenticator().clusterMark();
+        Reply reply = reply(exchange, PageAssets.INSTANCE.document(cluster));
         reply.headers()
                 .set(HttpHeaderNames.CACHE_CONTROL, "no-cache")
                 .set(
