@@ -12,9 +12,16 @@ package io.keplerfs.base.async;
  * @param fullQueue number of tasks from which those for absent nodes are dropped
  * @param directChunks most chunks that a manifest lists itself, without index chunks
  * @param ledgerEntries most entries of each kind in the ledger of a register
+ * @param promisedBytes most content that a promise carries although its proposer may not need it
  */
 public record Thresholds(
-        int pageRows, int longBacklog, int longQueue, int fullQueue, int directChunks, int ledgerEntries) {
+        int pageRows,
+        int longBacklog,
+        int longQueue,
+        int fullQueue,
+        int directChunks,
+        int ledgerEntries,
+        int promisedBytes) {
     /** Lowers nothing. */
     public static final Thresholds PRODUCTION = new Thresholds(
             Integer.MAX_VALUE, Integer.MAX_VALUE, Integer.MAX_VALUE, Integer.MAX_VALUE, Integer.MAX_VALUE);
@@ -25,18 +32,27 @@ public record Thresholds(
                 || longQueue < 1
                 || fullQueue < 1
                 || directChunks < 1
-                || ledgerEntries < 1) {
+                || ledgerEntries < 1
+                || promisedBytes < 1) {
             throw new IllegalArgumentException("a page needs 2 rows, and each other threshold must be positive");
         }
     }
 
-    /** Leaves the ledgers as they are. */
+    /** Leaves the ledgers and promises as they are. */
     public Thresholds(int pageRows, int longBacklog, int longQueue, int fullQueue, int directChunks) {
-        this(pageRows, longBacklog, longQueue, fullQueue, directChunks, Integer.MAX_VALUE);
+        this(pageRows, longBacklog, longQueue, fullQueue, directChunks, Integer.MAX_VALUE, Integer.MAX_VALUE);
     }
 
     public Thresholds withLedgerEntries(int most) {
-        return new Thresholds(pageRows, longBacklog, longQueue, fullQueue, directChunks, most);
+        return new Thresholds(pageRows, longBacklog, longQueue, fullQueue, directChunks, most, promisedBytes);
+    }
+
+    public Thresholds withPromisedBytes(int most) {
+        return new Thresholds(pageRows, longBacklog, longQueue, fullQueue, directChunks, ledgerEntries, most);
+    }
+
+    public int promisedBytes(int usual) {
+        return Math.min(usual, promisedBytes);
     }
 
     public int ledgerEntries(int usual) {

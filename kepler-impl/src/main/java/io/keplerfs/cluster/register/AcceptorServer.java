@@ -38,6 +38,7 @@ import io.keplerfs.values.NodeId;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalInt;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.function.BiPredicate;
@@ -132,7 +133,11 @@ public record AcceptorServer(
 
     private CompletableFuture<RegisterAnswer> answer(NodeId from, RegisterRequest request) {
         if (request instanceof Prepare prepare) {
-            return change(request, prepare.key(), (row, floor) -> promise(row, prepare, floor));
+            // The node's own value costs no transfer, and completes the cut ones of the same ballot.
+            OptionalInt most = from.equals(rpc.self()) ? OptionalInt.empty() : prepare.mostContentBytes();
+            return change(request, prepare.key(), (row, floor) -> promise(row, prepare, floor))
+                    .thenApply(answer ->
+                            answer instanceof Promised whole && most.isPresent() ? whole.cut(most.getAsInt()) : answer);
         } else if (request instanceof Recall recall) {
             // A read could find a row that is older than the memory.
             return change(request, recall.key(), (row, floor) -> Acceptor.Step.none(row, recalled(row, recall)));

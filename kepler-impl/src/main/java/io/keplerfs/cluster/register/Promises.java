@@ -16,7 +16,15 @@ import java.util.function.Predicate;
 /** What the owners have told in a prepare round. An owner that has not promised is missing. */
 record Promises(OwnerSets owners, Map<NodeId, Promised> answers) {
     static Promises of(Round round) {
-        return new Promises(round.ownerSets(), round.answers(Promised.class));
+        Map<NodeId, Promised> told = round.answers(Promised.class);
+        return new Promises(
+                round.ownerSets(),
+                Maps.transformValues(told, one -> told.values().stream().reduce(one, Promised::completedBy)));
+    }
+
+    /** Whether a value lacks its content. Then none of these values may be written back, or be shown to a caller. */
+    boolean areCut() {
+        return answers.values().stream().anyMatch(Promised::isCut);
     }
 
     /** The highest ballot that one of them has accepted. */

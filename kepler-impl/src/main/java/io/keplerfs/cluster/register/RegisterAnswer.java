@@ -3,11 +3,13 @@ package io.keplerfs.cluster.register;
 import io.keplerfs.base.wire.MalformedMessageException;
 import io.keplerfs.base.wire.WireReader;
 import io.keplerfs.base.wire.WireWriter;
+import io.keplerfs.cluster.register.value.RegisterValue;
 import io.keplerfs.cluster.run.Run;
 import io.keplerfs.spi.Ballot;
 import io.keplerfs.spi.Message;
 import io.keplerfs.spi.StampedRegister;
 import java.nio.ByteBuffer;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
 
@@ -34,6 +36,7 @@ import java.util.Optional;
  * 16 repeated  the owner has accepted this write before
  * 17 full      the disk has no room for this new write
  * 18 occupied  as 3, for a first value that this owner has never voted for
+ * 19 cut       as 1, with a value that ends with its summary
  * </pre>
  *
  * <p>"Voted" is false for an inherited value. In 8, a key that stands for a folder has a zero ballot and an empty
@@ -78,7 +81,7 @@ sealed interface RegisterAnswer {
 
     private static RegisterAnswer read(int code, WireReader in) {
         return switch (code) {
-            case 1 ->
+            case 1, 19 ->
                 new Promised(
                         in.ballot(),
                         in.bool(),
@@ -86,7 +89,8 @@ sealed interface RegisterAnswer {
                         in.bool(),
                         in.int64(),
                         in.int64(),
-                        in.remaining() > 0 ? new Horizons(in.int64(), in.int64(), in.int64()) : Horizons.NONE);
+                        in.remaining() > 0 ? new Horizons(in.int64(), in.int64(), in.int64()) : Horizons.NONE,
+                        code == 19);
             case 2 -> new Accepted();
             case 3 -> new Refused(in.ballot(), in.ballot());
             case 4 -> new Stale(in.int64());
@@ -144,6 +148,7 @@ sealed interface RegisterAnswer {
      * @param knowsWrite whether this owner remembers the write named in the request
      * @param forgottenUpTo this owner may have forgotten writes up to this time
      * @param fence see {@link io.keplerfs.cluster.register.value.WriteHistory#fence}
+     * @param isCut whether the value ends with its summary, and lacks its content. Such a value must never be sent in an accept
      */
     record Promised(
             Ballot accepted,
@@ -152,8 +157,20 @@ sealed interface RegisterAnswer {
             boolean knowsWrite,
             long forgottenUpTo,
             long fence,
-            Horizons horizons)
+            Horizons horizons,
+            boolean isCut)
             implements RegisterAnswer {
+        Promised(
+                Ballot accepted,
+                boolean voted,
+                byte[] value,
+                boolean knowsWrite,
+                long forgottenUpTo,
+                long fence,
+                Horizons horizons) {
+            this(accepted, voted, value, knowsWrite, forgottenUpTo, fence, horizons, false);
+        }
+
         Promised(Ballot accepted, boolean voted, byte[] value, boolean knowsWrite, long forgottenUpTo, long fence) {
             this(accepted, voted, value, knowsWrite, forgottenUpTo, fence, Horizons.NONE);
         }
@@ -168,12 +185,35 @@ sealed interface RegisterAnswer {
         }
 
         private Promised with(byte[] other) {
-            return new Promised(accepted, voted, other, knowsWrite, forgottenUpTo, fence, horizons);
+            return new Promised(accepted, voted, other, knowsWrite, forgottenUpTo, fence, horizons, isCut);
+        }
+
+        /** Leaves out the content of a live value, if that has more than so many bytes. */
+        Promised cut(int mostContentBytes) {
+            int listed = RegisterValue.listedBytes(value);
+            return listed == 0 || value.length - listed <= mostContentBytes
+                    ? this
+                    : new Promised(
+                            accepted,
+                            voted,
+                            Arrays.copyOf(value, listed),
+                            knowsWrite,
+                            forgottenUpTo,
+                            fence,
+                            horizons,
+                            true);
+        }
+
+        /** Takes the whole value from another promise with the same accepted ballot. A ballot has only one value. */
+        Promised completedBy(Promised other) {
+            return isCut && !other.isCut && other.accepted.equals(accepted)
+                    ? new Promised(accepted, voted, other.value, knowsWrite, forgottenUpTo, fence, horizons, false)
+                    : this;
         }
 
         @Override
         public void write(WireWriter out) {
-            out.u8(1)
+            out.u8(isCut ? 19 : 1)
                     .ballot(accepted)
                     .bool(voted)
                     .bytes(value)

@@ -15,6 +15,7 @@ import io.keplerfs.spi.Store;
 import io.keplerfs.values.VersionId;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalInt;
 
 /**
  * A request of a proposer to an owner of a register.
@@ -22,7 +23,7 @@ import java.util.Optional;
  * <pre>
  * kind        u8, {@link MessageKind}
  * stage       long, ownership stage of the proposer, ignored for registers that decide views
- * PREPARE     register key, ballot, uuid write, [ u8 mode ]
+ * PREPARE     register key, ballot, uuid write, [ u8 mode, [ uint most content ] ]
  * ACCEPT      register key, ballot, bytes value, ballot next, [ ballot base ], [ u8 flags ]
  * QUERY       register key, bool with value, [ bool only its summary ]
  * LIST        text bucket, list of uint shard, text prefix, text delimiter, text after, uint limit, bool with payload,
@@ -61,7 +62,8 @@ sealed interface RegisterRequest {
                         in.register(),
                         in.ballot(),
                         in.version(),
-                        in.remaining() > 0 ? in.constant(Prepare.Mode.class) : Prepare.Mode.WITHOUT_LEDGER);
+                        in.remaining() > 0 ? in.constant(Prepare.Mode.class) : Prepare.Mode.WITHOUT_LEDGER,
+                        in.remaining() > 0 ? OptionalInt.of(in.uint()) : OptionalInt.empty());
             case ACCEPT -> Accept.read(stage, in);
             case QUERY -> new Query(stage, in.register(), in.bool(), in.remaining() > 0 && in.bool());
             case LIST ->
@@ -95,8 +97,14 @@ sealed interface RegisterRequest {
         return request;
     }
 
-    /** Asks for the promise of the ballot, the accepted value, and whether the owner remembers the write. */
-    record Prepare(long stage, RegisterKey key, Ballot ballot, VersionId write, Mode mode) implements RegisterRequest {
+    /**
+     * Asks for the promise of the ballot, the accepted value, and whether the owner remembers the write.
+     *
+     * @param mostContentBytes if the value has more behind its summary, the owner may {@linkplain RegisterAnswer.Promised#cut cut} it. Needs
+     *     format level 7
+     */
+    record Prepare(long stage, RegisterKey key, Ballot ballot, VersionId write, Mode mode, OptionalInt mostContentBytes)
+            implements RegisterRequest {
         enum Mode {
             /** The only mode of format level 6, and never sent. */
             WITHOUT_LEDGER,
@@ -110,11 +118,23 @@ sealed interface RegisterRequest {
             this(stage, key, ballot, write, Mode.WITHOUT_LEDGER);
         }
 
+        Prepare(long stage, RegisterKey key, Ballot ballot, VersionId write, Mode mode) {
+            this(stage, key, ballot, write, mode, OptionalInt.empty());
+        }
+
+        Prepare withMostContent(int bytes) {
+            return new Prepare(stage, key, ballot, write, mode, OptionalInt.of(bytes));
+        }
+
         @Override
         public WireWriter fields() {
             WireWriter out =
                     begin(MessageKind.PREPARE).register(key).ballot(ballot).version(write);
-            return mode == Mode.WITHOUT_LEDGER ? out : out.constant(mode);
+            if (mode != Mode.WITHOUT_LEDGER) {
+                out.constant(mode);
+                mostContentBytes.ifPresent(out::uint);
+            }
+            return out;
         }
     }
 

@@ -73,6 +73,11 @@ public interface HistoryEdit {
         return true;
     }
 
+    /** Whether the edit never looks at the content of a version, and expects to replace the only one. */
+    default boolean replacesUnread() {
+        return false;
+    }
+
     /** How much inline content the new value probably has. A wrong answer costs only time. */
     default int expectedBytes() {
         return 0;

@@ -103,6 +103,11 @@ final class NewVersion implements HistoryEdit {
         return buckets.known(key.bucket()).keepsVersions();
     }
 
+    @Override
+    public boolean replacesUnread() {
+        return !keepsOlderVersions();
+    }
+
     /** A request can arrive so long after its repetition that its version is in a page by then. */
     @Override
     public List<VersionId> targets(History history) {

@@ -35,6 +35,7 @@ class RegisterCodecTest {
 
     private static final List<RegisterRequest> REQUESTS = List.of(
             new RegisterRequest.Prepare(6, KEY, BALLOT, ID),
+            new RegisterRequest.Prepare(6, KEY, BALLOT, ID, RegisterRequest.Prepare.Mode.PROMISE).withMostContent(4096),
             new RegisterRequest.Accept(6, KEY, BALLOT, BYTES, new Ballot(BALLOT.time() + 1, BALLOT.node())),
             new RegisterRequest.Accept(6, KEY, BALLOT, BYTES, Ballot.ZERO).onlyOn(Ballot.ZERO),
             new RegisterRequest.Accept(6, KEY, BALLOT, BYTES, Ballot.ZERO).asDelta(BYTES, BALLOT),
@@ -69,6 +70,7 @@ class RegisterCodecTest {
 
     private static final List<RegisterAnswer> ANSWERS = List.of(
             new RegisterAnswer.Promised(BALLOT, true, BYTES, true, 9, 41),
+            new RegisterAnswer.Promised(BALLOT, true, BYTES, false, 0, 41, RegisterAnswer.Horizons.NONE, true),
             new RegisterAnswer.Accepted(),
             new RegisterAnswer.Refused(BALLOT, Ballot.ZERO),
             new RegisterAnswer.LacksBase(),

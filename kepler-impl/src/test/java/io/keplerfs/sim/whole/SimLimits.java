@@ -31,6 +31,7 @@ public record SimLimits(Thresholds thresholds, int smallBytes, int mediumBytes, 
                 lowOrNot(random, 1, 4));
         int smallBytes = random.nextBoolean() ? 64 : random.nextInt(64);
         int mediumBytes = random.nextBoolean() ? smallBytes : random.nextInt(256, 1024);
+        thresholds = smallBytes == 64 ? thresholds.withPromisedBytes(1) : thresholds;
         return new SimLimits(thresholds, smallBytes, mediumBytes, Duration.ofSeconds(10L << random.nextInt(6)));
     }
 

@@ -12,6 +12,21 @@ import java.util.Optional;
 public interface ChangeFunction {
     Decision apply(RegisterValue current);
 
+    /** Whether {@link #applyToSummary} probably has a decision. Promises then leave out long content. A wrong answer costs only time. */
+    default boolean mayDecideOnSummary() {
+        return false;
+    }
+
+    /**
+     * As {@link #apply}, for a value whose payload may end with its {@link Summary}. The decision must be the one that the whole value
+     * would give, and must take nothing of this payload along.
+     *
+     * @return empty if the change needs the whole value
+     */
+    default Optional<Decision> applyToSummary(RegisterValue summary) {
+        return Optional.empty();
+    }
+
     /**
      * Whether the change depends on the current value. If not, the first attempt skips the prepare round and applies
      * the change to {@link RegisterValue#NONE}.
