@@ -243,7 +243,7 @@ final class LogCleaner {
         List<Found> page = new ArrayList<>();
         try {
             LogFile.read(commitLog.file(segment), 0, (entry, span) -> {
-                if (entry instanceof LogEntry.Value || isNeededMark(entry, segment)) {
+                if (entry instanceof LogEntry.Kept || isNeededMark(entry, segment)) {
                     page.add(new Found(entry, span));
                     if (page.size() == PAGE_ENTRIES
                             || span.end() - page.get(0).span().position() > PAGE_BYTES) {
@@ -273,10 +273,12 @@ final class LogCleaner {
         metadata.write(transaction -> {
                     Tables tables = transaction.tables();
                     for (Found found : page) {
-                        if (found.entry() instanceof LogEntry.Accepted accepted) {
-                            tables.registers().move(accepted, found.span());
+                        if (found.entry() instanceof LogEntry.Content content) {
+                            tables.registers().moveContent(content, found.span());
                         } else if (found.entry() instanceof LogEntry.Fast fast) {
                             tables.pendingWrites().move(fast, found.span());
+                        } else if (found.entry() instanceof LogEntry.Kept value) {
+                            tables.registers().move(value, found.span());
                         } else {
                             LogSpan repeated = tables.sql().log(found.entry());
                             otherBytes.merge(LogSpan.segment(repeated.position()), (long) repeated.bytes(), Long::sum);

@@ -81,8 +81,13 @@ final class LogContents {
     private void visit(LogEntry entry, LogSpan span, Path file) {
         boolean followsDamage = span.position() != behindLastEntry && LogSpan.offset(span.position()) > 0;
         hasGaps |= followsDamage && LogSpan.segment(span.position()) > 0;
+        if (followsDamage && entry instanceof LogEntry.Split it && it.content().end() == span.position()) {
+            return; // its content is the damaged entry, so the damage goes on
+        }
         behindLastEntry = span.end();
         if (entry instanceof LogEntry.Accepted it) {
+            places.put(new ValueId(it.key(), null), new Place(it.ballot(), file, span.position()));
+        } else if (entry instanceof LogEntry.Split it) {
             places.put(new ValueId(it.key(), null), new Place(it.ballot(), file, span.position()));
         } else if (entry instanceof LogEntry.Fast it) {
             places.put(new ValueId(it.key(), it.id()), new Place(it.ballot(), file, span.position()));

@@ -3,6 +3,7 @@ package io.keplerfs.backend.disk;
 import io.keplerfs.backend.disk.log.CommitLog;
 import io.keplerfs.backend.disk.log.LogEntry;
 import io.keplerfs.backend.disk.log.LogFile;
+import io.keplerfs.backend.disk.log.LogSpan;
 import io.keplerfs.backend.disk.migration.OldJournal;
 import io.keplerfs.backend.disk.tables.PendingWriteTable;
 import io.keplerfs.backend.disk.tables.RegisterTable;
@@ -16,6 +17,7 @@ import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.locks.Lock;
 import org.jspecify.annotations.Nullable;
@@ -91,6 +93,8 @@ record ValueRepair(Path root, MetadataDatabase metadata) {
         readLog((entry, span) -> {
             if (entry instanceof LogEntry.Accepted value && damaged.contains(value.key())) {
                 newest.put(value.key(), value);
+            } else if (entry instanceof LogEntry.Split split && damaged.contains(split.key())) {
+                joined(split, span).ifPresent(value -> newest.put(value.key(), value));
             }
         });
         for (LogEntry.Accepted value : newest.values()) {
@@ -98,6 +102,16 @@ record ValueRepair(Path root, MetadataDatabase metadata) {
                 log.warn("restored the damaged row of register {} from the log; check the disk", value.key());
                 damaged.remove(value.key());
             }
+        }
+    }
+
+    /** Empty if the content is damaged, or belongs to a replaced value and is gone. */
+    private Optional<LogEntry.Accepted> joined(LogEntry.Split split, LogSpan span) {
+        try {
+            Path segment = LogFile.segment(root.resolve(CommitLog.DIRECTORY), LogSpan.segment(span.position()));
+            return Optional.of(LogFile.joined(split, segment));
+        } catch (IOException lost) {
+            return Optional.empty();
         }
     }
 

@@ -201,8 +201,10 @@ public final class Wiper {
         }
 
         private void visit(LogEntry entry, LogSpan span, Tables tables) {
-            if (entry instanceof LogEntry.Value value) {
-                int live = tables.wipes().liveBytes(value, span);
+            if (entry instanceof LogEntry.Kept value) {
+                int live = value instanceof LogEntry.Content content
+                        ? tables.values().liveBytes(content, span)
+                        : tables.wipes().liveBytes(value, span);
                 liveBytes += live;
                 if (live == 0) {
                     needless.add(span);

@@ -89,6 +89,7 @@ class PowerCutTest {
     private RecordingDisk disk;
     private boolean padded;
     private boolean wiping;
+    private boolean splitting;
     private int tornBlanks;
     private int damagedLogs;
 
@@ -191,6 +192,15 @@ class PowerCutTest {
         padded = true;
         run(13);
         assertThat(tornBlanks).isPositive();
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void valuesThatShareTheirContentKeepIt(boolean isWiped) throws IOException {
+        splitting = true;
+        wiping = isWiped;
+        padded = isWiped;
+        run(isWiped ? 8 : 12);
     }
 
     @ParameterizedTest
@@ -349,7 +359,17 @@ class PowerCutTest {
         return new VersionId(new UUID(1, number));
     }
 
+    /** Begins as a value with a ledger does. Its notes change with each call, and its content with every seventh. */
+    private static RegisterRow annotated(int call) {
+        String listed = "\1\10often replaced " + (1_000 + call) + ".";
+        RegisterRow row = row(40, call, listed + text("often replaced " + (2_000 + call / 7), 17_000));
+        return new RegisterRow(row.key(), row.promised(), row.accepted(), row.value(), row.memory(), listed.length());
+    }
+
     private void change(Store.Transaction tables, int call, ChunkId chunk) {
+        if (splitting) {
+            tables.putRegister(annotated(call));
+        }
         tables.putRegister(row(call % 2, call, text("often replaced " + call + "\0".repeat(call % 3 * 700), 6_000)));
         tables.putRegister(row(2 + random.nextInt(12), call, text("value " + call, 20 + random.nextInt(1_000))));
         RegisterRow old = tables.register(key(random.nextInt(14)));

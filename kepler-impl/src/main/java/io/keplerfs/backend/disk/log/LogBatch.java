@@ -14,8 +14,6 @@ public final class LogBatch {
     /** The load is over after so many groups that needed no larger buffer. Each new one can start a cycle of the garbage collector. */
     private static final int QUIET_GROUPS = 16;
 
-    private static final byte[] NO_VALUE = new byte[0];
-
     /** Numbers of the statements whose text is in the log since the last point at which a replay can begin. */
     private final Map<String, Integer> numbers = new HashMap<>();
 
@@ -60,15 +58,15 @@ public final class LogBatch {
 
     public LogSpan add(LogEntry entry) {
         ByteBuffer head = entry.head();
-        byte[] value = entry instanceof LogEntry.Value kept ? kept.value() : NO_VALUE;
-        int bodyBytes = head.remaining() + value.length;
+        ByteBuffer rest = entry.rest();
+        int bodyBytes = head.remaining() + rest.remaining();
         LogSpan span = new LogSpan(start + size(), LogEntry.FRAME_BYTES + bodyBytes);
         if (span.bytes() > bytes.remaining()) {
             bytes = ByteBuffer.allocate(Math.addExact(Math.multiplyExact(2, size()), span.bytes()))
                     .put(bytes.flip());
         }
         int checksumAt = bytes.putInt(bodyBytes).position();
-        bytes.putInt(0).put(head).put(value);
+        bytes.putInt(0).put(head).put(rest);
         bytes.putInt(checksumAt, LogEntry.checksum(bytes.slice(size() - bodyBytes, bodyBytes), span.position()));
         return span;
     }

@@ -30,6 +30,8 @@ import org.jspecify.annotations.Nullable;
  *          7 digest change  uint cell, long high, long low
  *          8 digest flush
  *          9 commit         long previous end, uint schema, uint segments
+ *         10 content        register, content: the rest
+ *         11 split          register, ballot, bytes before, long position and uint length of a content, bytes after
  *
  * only in the {@code OldJournal}:
  *          0 group          long sequence
@@ -37,8 +39,8 @@ import org.jspecify.annotations.Nullable;
  *          4 delivered      register, uuid id
  * </pre>
  *
- * <p>A segment has no header. A start replays the kinds 6 to 8, and a rebuild reads the kinds 1 to 5. A statement
- * without a text has the text that its number had last. The cell of a digest change is 64 times the id in
+ * <p>A segment has no header. A start replays the kinds 6 to 8, and a rebuild reads the kinds 1 to 5, 10 and 11. The last two need format
+ * level 7. A statement without a text has the text that its number had last. The cell of a digest change is 64 times the id in
  * {@code digests}, plus the cell's number.
  */
 public sealed interface LogEntry {
@@ -55,21 +57,63 @@ public sealed interface LogEntry {
     int DIGEST_CHANGE = 7;
     int DIGEST_FLUSH = 8;
     int COMMIT = 9;
+    int CONTENT = 10;
+    int SPLIT = 11;
 
-    /** An entry that stays in the log for as long as a row points to it. */
-    sealed interface Value extends LogEntry {
+    /** An entry that stays in the log for as long as a row needs it. */
+    sealed interface Kept extends LogEntry {
         RegisterKey key();
+    }
 
+    /** An entry with a whole value, to which a row points. */
+    sealed interface Value extends Kept {
         Ballot ballot();
 
         byte[] value();
     }
 
     /** The length and the CRC-32C that the bytes of a {@link Value} had when they were written. */
-    record ValueSum(int bytes, long crc) {}
+    record ValueSum(int bytes, long crc) {
+        public static ValueSum of(byte[] bytes) {
+            return new ValueSum(bytes.length, Integer.toUnsignedLong(checksum(ByteBuffer.wrap(bytes), 0)));
+        }
+
+        public ValueSum followedBy(ValueSum next) {
+            return new ValueSum(bytes + next.bytes, Crc.CRC32C.combine(crc, next.crc, next.bytes));
+        }
+    }
 
     /** The value of a register. */
     record Accepted(RegisterKey key, Ballot ballot, byte[] value) implements Value {}
+
+    /** The large part of a {@link Split}. Later values of the register share it for as long as they have the same bytes there. */
+    record Content(RegisterKey key, ByteBuffer bytes) implements Kept {}
+
+    /** The value of a register, with a gap for a {@link Content} that is earlier in the log. So new notes take only such an entry. */
+    record Split(RegisterKey key, Ballot ballot, byte[] before, LogSpan content, byte[] after) implements Kept {
+        public Split withContent(LogSpan other) {
+            return new Split(key, ballot, before, other, after);
+        }
+
+        /** The content with the bytes left out. */
+        public Content emptyContent() {
+            return new Content(key, ByteBuffer.allocate(0));
+        }
+
+        /** Returns the whole value. Empty if this body is no content of the register. */
+        public Optional<Accepted> joinedWith(ByteBuffer body) {
+            ByteBuffer head = emptyContent().head();
+            int bytes = body.remaining() - head.remaining();
+            if (bytes < 0 || !body.slice(body.position(), head.remaining()).equals(head)) {
+                return Optional.empty();
+            }
+            ByteBuffer value = ByteBuffer.allocate(before.length + bytes + after.length)
+                    .put(before)
+                    .put(body.slice(body.limit() - bytes, bytes))
+                    .put(after);
+            return Optional.of(new Accepted(key, ballot, value.array()));
+        }
+    }
 
     /** A fast write that waits for its delivery. */
     record Fast(RegisterKey key, VersionId id, Ballot ballot, byte[] value) implements Value {
@@ -117,13 +161,26 @@ public sealed interface LogEntry {
     /** @param id of a delivered fast write, null for a removed register */
     record OldRemoval(RegisterKey key, @Nullable VersionId id) implements LogEntry {}
 
-    /** The body without the bytes of a {@link Value}, which follow it. */
+    /** The bytes of a {@link Value} or a {@link Content}, which follow the {@link #head}. */
+    default ByteBuffer rest() {
+        if (this instanceof Content it) {
+            return it.bytes().duplicate();
+        }
+        return this instanceof Value it ? ByteBuffer.wrap(it.value()) : ByteBuffer.allocate(0);
+    }
+
+    /** The body without its {@link #rest}. */
     default ByteBuffer head() {
         WireWriter out = new WireWriter();
         if (this instanceof Accepted it) {
             out.u8(ACCEPTED).register(it.key()).ballot(it.ballot());
         } else if (this instanceof Fast it) {
             out.u8(FAST).register(it.key()).version(it.id()).ballot(it.ballot());
+        } else if (this instanceof Content it) {
+            out.u8(CONTENT).register(it.key());
+        } else if (this instanceof Split it) {
+            out.u8(SPLIT).register(it.key()).ballot(it.ballot()).bytes(it.before());
+            out.int64(it.content().position()).uint(it.content().bytes()).bytes(it.after());
         } else if (this instanceof Obsolete it) {
             out.u8(OBSOLETE).int64(it.position());
         } else if (this instanceof ZeroSectors it) {
@@ -184,6 +241,9 @@ public sealed interface LogEntry {
         LogEntry entry = switch (kind) {
             case ACCEPTED -> new Accepted(in.register(), in.ballot(), in.raw(in.remaining()));
             case FAST -> new Fast(in.register(), in.version(), in.ballot(), in.raw(in.remaining()));
+            case CONTENT -> new Content(in.register(), ByteBuffer.wrap(in.raw(in.remaining())));
+            case SPLIT ->
+                new Split(in.register(), in.ballot(), in.bytes(), new LogSpan(in.int64(), in.uint()), in.bytes());
             case OBSOLETE -> {
                 long number = in.int64();
                 yield number < 0 ? new ZeroSectors(-number) : new Obsolete(number);

@@ -156,12 +156,26 @@ public final class LogFile implements Closeable {
     public static LogEntry.Value valueAt(Path path, long position) throws IOException {
         try (LogFile file = new LogFile(path)) {
             Optional<ByteBuffer> body = file.bodyAt(position - file.start);
-            if (body.isPresent() && LogEntry.of(body.get()) instanceof LogEntry.Value value) {
+            LogEntry entry = body.map(LogEntry::of).orElse(null);
+            if (entry instanceof LogEntry.Value value) {
                 return value;
+            } else if (entry instanceof LogEntry.Split split) {
+                return joined(split, path);
             }
             throw new IOException(path + " is damaged at byte " + (position - file.start));
         } catch (MalformedMessageException unknown) {
             throw ofNewerRelease(path, unknown);
+        }
+    }
+
+    /** Returns the whole value of an entry in this segment. Its content may be in another one. */
+    public static LogEntry.Accepted joined(LogEntry.Split split, Path segment) throws IOException {
+        long position = split.content().position();
+        Path path = segment.resolveSibling(segment(Path.of(""), LogSpan.segment(position)));
+        try (LogFile file = new LogFile(path)) {
+            return file.bodyAt(LogSpan.offset(position))
+                    .flatMap(split::joinedWith)
+                    .orElseThrow(() -> new IOException(path + " is damaged at byte " + LogSpan.offset(position)));
         }
     }
 

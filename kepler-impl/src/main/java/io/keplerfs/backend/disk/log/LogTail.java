@@ -109,7 +109,7 @@ public final class LogTail {
         int length = bytes.getInt(gap);
         ByteBuffer body = bytes.slice(gap + FRAME_BYTES, written - gap - FRAME_BYTES);
         int kind = body.get(0);
-        boolean isFrame = length <= MAX_ENTRY_BYTES && kind >= LogEntry.ACCEPTED && kind <= LogEntry.COMMIT;
+        boolean isFrame = length <= MAX_ENTRY_BYTES && kind >= LogEntry.ACCEPTED && kind <= LogEntry.SPLIT;
         boolean hasWrongLength = bytes.getInt(gap + Integer.BYTES) == LogEntry.checksum(body, start + gap);
         // One flipped bit can turn the last byte of a commit into what looks like padding.
         boolean hasZeroedLastByte = kind == LogEntry.COMMIT

@@ -41,7 +41,7 @@ public final class RegisterCache {
     private static final byte[] NONE = new byte[0];
 
     /**
-     * By register: bytes summary of a large value | ballot promised | ballot accepted | bytes memory | uint listed bytes | span. Empty if
+     * By register: bytes summary of a large value | ballot promised | ballot accepted | bytes memory | uint listed bytes | span | bool split. Empty if
      * there is no row.
      */
     @GuardedBy("this")
@@ -216,6 +216,7 @@ public final class RegisterCache {
                         .uint(row.listedBytes())
                         .int64(stored.span().position())
                         .uint(stored.span().bytes())
+                        .bool(stored.isSplit())
                         .toBytes();
     }
 
@@ -226,6 +227,6 @@ public final class RegisterCache {
         WireReader in = new WireReader(bytes);
         in.bytes(); // the summary
         RegisterRow row = new RegisterRow(key, in.ballot(), in.ballot(), NONE, in.bytes(), in.uint());
-        return new Stored(row, new LogSpan(in.int64(), in.uint()), true);
+        return new Stored(row, new LogSpan(in.int64(), in.uint()), true, in.bool());
     }
 }

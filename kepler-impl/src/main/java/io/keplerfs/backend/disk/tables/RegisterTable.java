@@ -1,12 +1,12 @@
 package io.keplerfs.backend.disk.tables;
 
-import io.keplerfs.spi.RegisterOutline;
 import com.google.common.collect.Lists;
 import io.keplerfs.backend.disk.log.LogEntry;
 import io.keplerfs.backend.disk.log.LogSpan;
 import io.keplerfs.spi.Ballot;
 import io.keplerfs.spi.DigestCell;
 import io.keplerfs.spi.RegisterKey;
+import io.keplerfs.spi.RegisterOutline;
 import io.keplerfs.spi.RegisterRow;
 import io.keplerfs.spi.StampedRegister;
 import java.sql.SQLException;
@@ -40,8 +40,8 @@ public record RegisterTable(SqlConnection sql, DigestTable digests, LoggedValues
     /** Where {@link #OUTLINE} has it. */
     private static final int LISTED = 14;
 
-    /** A disk delivers a shorter entry of the log as quickly as its begin. */
-    private static final int LEAST_UNREAD_BYTES = 8 << 10;
+    /** The bit in the second byte of a value by which {@code RegisterValue} tells that it has a ledger. */
+    private static final int OF_LEVEL_SEVEN = 8;
 
     private static final String SELECT = "SELECT " + COLUMNS + " FROM files ";
     private static final String OUTLINE = "SELECT " + COLUMNS + ", listed FROM files ";
@@ -80,8 +80,17 @@ public record RegisterTable(SqlConnection sql, DigestTable digests, LoggedValues
     private static final int NOWHERE = -1;
     private static final byte[] NONE = new byte[0];
 
-    /** A register and the place of its value in the log. */
-    public record Stored(RegisterRow row, LogSpan span, boolean exists) {
+    /**
+     * A register and the place of its value in the log.
+     *
+     * @param isSplit whether that entry is a {@link LogEntry.Split}
+     */
+    public record Stored(RegisterRow row, LogSpan span, boolean exists, boolean isSplit) {
+        /** For a row with its whole value, which is longer than its entry only if that is a split. */
+        Stored(RegisterRow row, LogSpan span, boolean exists) {
+            this(row, span, exists, !span.isNone() && row.value().length > span.bytes());
+        }
+
         static Stored absent(RegisterKey key) {
             return new Stored(RegisterRow.untouched(key), LogSpan.NONE, false);
         }
@@ -90,7 +99,8 @@ public record RegisterTable(SqlConnection sql, DigestTable digests, LoggedValues
             return new Stored(
                     new RegisterRow(row.key(), row.promised(), row.accepted(), value, row.memory(), row.listedBytes()),
                     span,
-                    exists);
+                    exists,
+                    isSplit);
         }
     }
 
@@ -173,7 +183,7 @@ public record RegisterTable(SqlConnection sql, DigestTable digests, LoggedValues
     /** The checksum of the row covers the value. The checksum of its entry in the log stands in for that. */
     private Optional<RegisterOutline> withoutReadingValue(SqlRow row) throws SQLException {
         LogSpan span = row.span(SPAN);
-        if (span.bytes() < LEAST_UNREAD_BYTES || row.bytes(VALUE).length > 0) {
+        if (span.isNone() || row.bytes(VALUE).length > 0) {
             return Optional.empty();
         }
         RegisterKey key = row.register(1);
@@ -231,7 +241,7 @@ public record RegisterTable(SqlConnection sql, DigestTable digests, LoggedValues
         RegisterRow old = before.row();
         if (!row.accepted().equals(old.accepted()) || !Arrays.equals(row.value(), old.value())) {
             long stamp = row.accepted().equals(old.accepted()) ? 0 : Math.max(1, StampedRegister.stampAt(nowMillis));
-            write(row, log(row, before.span()), before, stamp);
+            write(row, log(row, before), before, stamp);
             return !before.span().isNone();
         } else if (before.exists()
                 && row.listedBytes() == old.listedBytes()
@@ -244,12 +254,36 @@ public record RegisterTable(SqlConnection sql, DigestTable digests, LoggedValues
         return false;
     }
 
-    private LogSpan log(RegisterRow row, LogSpan replaced) {
+    private LogSpan log(RegisterRow row, Stored replaced) {
+        Optional<LogEntry.Split> old = replacedSplit(row.key(), replaced.span(), replaced.isSplit());
+        LogSpan span = LogSpan.NONE;
         if (row.value().length == 0) {
-            values.release(row.key(), replaced);
-            return LogSpan.NONE;
+            values.release(row.key(), replaced.span());
+        } else {
+            LogEntry.Accepted whole = new LogEntry.Accepted(row.key(), row.accepted(), row.value());
+            Optional<LogEntry.Split> split =
+                    maySplit(row) ? values.split(whole, row.listedBytes(), old) : Optional.empty();
+            span = values.append(split.isPresent() ? split.get() : whole, replaced.span());
         }
-        return values.append(new LogEntry.Accepted(row.key(), row.accepted(), row.value()), replaced);
+        old.ifPresent(values::releaseContent);
+        return span;
+    }
+
+    /**
+     * Only a value of format level 7 proves that no earlier release will open the log again. The mark of the directory does not, because
+     * it falls again if a rise is given up.
+     */
+    private static boolean maySplit(RegisterRow row) {
+        return row.live() && row.value().length > 1 && (row.value()[1] & OF_LEVEL_SEVEN) != 0;
+    }
+
+    /** If the split is damaged, its content stays in the count of an unknown segment. The wiper finds that one by its wrong count. */
+    private Optional<LogEntry.Split> replacedSplit(RegisterKey key, LogSpan span, boolean mayBeSplit) {
+        Optional<LogEntry.Split> split = mayBeSplit ? values.splitAt(key, span) : Optional.empty();
+        if (mayBeSplit && split.isEmpty()) {
+            WipeTable.forgetAll(sql);
+        }
+        return split;
     }
 
     private void write(RegisterRow row, LogSpan span, Stored before, long stamp) {
@@ -276,15 +310,31 @@ public record RegisterTable(SqlConnection sql, DigestTable digests, LoggedValues
         }
     }
 
-    /** Appends the value to the log once more, if the row still points to this place. */
-    public void move(LogEntry.Accepted value, LogSpan from) {
+    /** Appends the content to the log once more, if the row still has it at this place. */
+    public void moveContent(LogEntry.Content content, LogSpan from) {
+        values.userOf(content, from).ifPresent(user -> {
+            moveNow(user.split().withContent(values.log(content)), user.span());
+            values.releaseContent(user.split());
+        });
+    }
+
+    /** The entry has the same length at its new place. */
+    private void moveNow(LogEntry.Kept value, LogSpan from) {
+        long to = values.append(value, from).position();
+        change("UPDATE files SET log_position = ?4" + THIS_KEY, value.key(), to);
+    }
+
+    /** Appends a whole value or a split to the log once more, if the row still points to this place. */
+    public void move(LogEntry.Kept value, LogSpan from) {
         RegisterKey key = value.key();
         boolean replaced = cache.row(key)
                 .filter(known -> known.span().position() != from.position())
                 .isPresent();
         if (!replaced && sql.number("SELECT log_position FROM files" + THIS_KEY, key) == from.position()) {
-            long to = values.append(value, from).position();
-            change("UPDATE files SET log_position = ?4" + THIS_KEY, key, to);
+            moveNow(value, from);
+            if (value instanceof LogEntry.Split split) {
+                values.releaseContent(split);
+            }
         }
     }
 
@@ -292,7 +342,7 @@ public record RegisterTable(SqlConnection sql, DigestTable digests, LoggedValues
     public void logAgain(RegisterKey key) {
         Stored stored = find(key);
         if (stored.exists()) {
-            write(stored.row(), log(stored.row(), stored.span()), stored, 0);
+            write(stored.row(), log(stored.row(), stored), stored, 0);
         }
     }
 
@@ -301,14 +351,15 @@ public record RegisterTable(SqlConnection sql, DigestTable digests, LoggedValues
         Stored stored = findRecent(key);
         if (stored.exists()) {
             digests.registerChanged(DigestCell.of(key), key, stored.row().accepted(), Ballot.ZERO);
-            delete(key, stored.span());
+            delete(key, stored.span(), stored.isSplit());
         }
         return stored.exists();
     }
 
-    private void delete(RegisterKey key, LogSpan span) {
+    private void delete(RegisterKey key, LogSpan span, boolean mayBeSplit) {
         change("DELETE FROM files" + THIS_KEY, key);
         values.release(key, span);
+        replacedSplit(key, span, mayBeSplit).ifPresent(values::releaseContent);
     }
 
     /** Returns whether there was a row. */
@@ -363,7 +414,7 @@ public record RegisterTable(SqlConnection sql, DigestTable digests, LoggedValues
                 .filter(needed -> isOriginal || needed.promised().compareTo(replacement.promised()) <= 0)
                 .isPresent();
         if (damaged) {
-            delete(key, byKey(key, row -> row.span(SPAN)).orElseThrow());
+            delete(key, byKey(key, row -> row.span(SPAN)).orElseThrow(), /* mayBeSplit= */ true);
         }
         return damaged;
     }

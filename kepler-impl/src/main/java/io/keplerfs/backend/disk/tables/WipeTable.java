@@ -102,8 +102,13 @@ public final class WipeTable {
         sql.update(REMOVE, nameOf(segment));
     }
 
-    /** What this value adds to the live bytes of its segment. 0 if no row points to it. */
-    public int liveBytes(LogEntry.Value value, LogSpan span) {
+    /** Makes the next pass look at every segment. */
+    static void forgetAll(SqlConnection sql) {
+        sql.update("DELETE FROM settings WHERE name >= 'wiped ' AND name < 'wiped!'");
+    }
+
+    /** What a whole value or a split adds to the live bytes of its segment. 0 if no row points to it. */
+    public int liveBytes(LogEntry.Kept value, LogSpan span) {
         long position = value instanceof LogEntry.Fast fast
                 ? sql.number("SELECT log_position FROM intents" + PendingWriteTable.THIS_WRITE, fast.key(), fast.id())
                 : sql.number("SELECT log_position FROM files" + RegisterTable.THIS_KEY, value.key());

@@ -142,8 +142,8 @@ public final class LogFuzz {
 
     private static ByteBuffer bodyOf(LogEntry entry) {
         ByteBuffer head = entry.head();
-        byte[] value = entry instanceof LogEntry.Value kept ? kept.value() : new byte[0];
-        return ByteBuffer.allocate(head.remaining() + value.length)
+        ByteBuffer value = entry.rest();
+        return ByteBuffer.allocate(head.remaining() + value.remaining())
                 .put(head)
                 .put(value)
                 .flip();
@@ -165,6 +165,14 @@ public final class LogFuzz {
                                 new LogEntry.Accepted(key, ballot, new byte[] {1, 2, 0}),
                                 new LogEntry.Obsolete(9),
                                 commit),
+                        List.of(
+                                new LogEntry.Content(key, ByteBuffer.allocate(30)),
+                                new LogEntry.Split(
+                                        key,
+                                        ballot,
+                                        new byte[2],
+                                        new LogSpan(LogSpan.startOf(SEGMENT), 52),
+                                        new byte[1])),
                         List.of(new LogEntry.Fast(key, new VersionId(new UUID(3, 4)), ballot, new byte[40])),
                         List.of(
                                 new LogEntry.Statement(
