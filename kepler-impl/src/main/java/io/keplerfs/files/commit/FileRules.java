@@ -13,7 +13,9 @@ import io.keplerfs.UnavailableException;
 import io.keplerfs.base.rules.BucketRules;
 import io.keplerfs.base.wire.FormatLevel;
 import io.keplerfs.cluster.register.value.ChangeFunction;
+import io.keplerfs.cluster.register.value.Ledger;
 import io.keplerfs.cluster.register.value.RegisterValue;
+import io.keplerfs.cluster.register.value.WriteRequest;
 import io.keplerfs.files.context.ManifestCommitter;
 import io.keplerfs.files.context.WriteCondition;
 import io.keplerfs.files.format.History;
@@ -397,13 +399,34 @@ public final class FileRules {
                 && !current.descendsFrom(written.id())
                 && Manifest.writtenOf(current).clusterMillis() < mergedMillis;
         boolean isCurrentLater = isRestoredAfter(key, written, current)
-                || (Manifest.follows(current, written) && !isRestoredAfter(key, current, written));
+                || mayBeCopyFrom(written, current)
+                || (Manifest.follows(current, written)
+                        && !isRestoredAfter(key, current, written)
+                        && !mayBeCopyFrom(current, written));
         if (own == other ? !isUnrelatedDelete && isCurrentLater : other > own) {
             return Plain.SUPERSEDED;
         } else if (written.absent() && !current.absent() && !written.descendsFrom(current.id()) && own == other) {
             return Plain.UNCHANGED;
         }
         return new Replacement(new ChangeFunction.Write(written.payload(), written.absent(), own, written.ancestors()));
+    }
+
+    /**
+     * Whether a fast write may repeat one that has led to the file of a former cluster. A node can take such a copy just before the merge,
+     * and its date is then later than that of the file.
+     */
+    private static boolean mayBeCopyFrom(RegisterValue fast, RegisterValue former) {
+        if (fast.isNone() || former.isNone() || !former.hasLedger()) {
+            return false;
+        }
+        WriteTime taken = Manifest.writtenOf(fast);
+        if (!taken.fast() || taken.isTakenOver() || !Manifest.writtenOf(former).isTakenOver()) {
+            return false;
+        }
+        Ledger.Verdict known = former.ledger().judge(WriteRequest.retry(fast.id(), taken.clusterMillis()));
+        long lateMillis = taken.clusterMillis() - fast.id().notBeforeMillis().orElse(taken.clusterMillis());
+        return known == Ledger.Verdict.DONE
+                || (known == Ledger.Verdict.UNKNOWN && lateMillis >= WriteRequest.NEW.toMillis());
     }
 
     /** Whether a file came from a backup that had the original, or an earlier state of it. Its own date is only that of the restore. */
