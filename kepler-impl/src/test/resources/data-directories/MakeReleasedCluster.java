@@ -5,6 +5,7 @@ import com.sun.net.httpserver.HttpServer;
 import io.keplerfs.Bucket;
 import io.keplerfs.BucketSettings;
 import io.keplerfs.Conflict;
+import io.keplerfs.DeleteOptions;
 import io.keplerfs.Durability;
 import io.keplerfs.ExpiryRule;
 import io.keplerfs.FileInfo;
@@ -16,6 +17,7 @@ import io.keplerfs.KeplerOptions;
 import io.keplerfs.ListOptions;
 import io.keplerfs.Notes;
 import io.keplerfs.PartUpload;
+import io.keplerfs.PreconditionFailedException;
 import io.keplerfs.PutOptions;
 import io.keplerfs.admin.AccessKeyOptions;
 import io.keplerfs.admin.AccessKeys;
@@ -34,6 +36,7 @@ import io.keplerfs.nio.KeplerFileSystems;
 import io.keplerfs.values.MemberState;
 import io.keplerfs.values.RepairJob;
 import io.keplerfs.values.Target;
+import io.keplerfs.values.VersionId;
 import java.io.ByteArrayInputStream;
 import java.io.Writer;
 import java.net.InetSocketAddress;
@@ -119,6 +122,7 @@ public final class MakeReleasedCluster {
         bucketMadeAnew();
         quota();
         smallFiles();
+        outcomes();
         rulesOfS3();
         followers();
         ClusterAdmin.of(cluster()).upgrade().hold();
@@ -191,6 +195,28 @@ public final class MakeReleasedCluster {
         small.put("restored", content(102, 10));
         PastFolder.of(cluster(), "small", "restored", then).restore(FolderOptions.defaults());
         WRITTEN.put("restored.to", then.toString());
+    }
+
+    /** Requests whose outcomes only the ledger of their file has. A retry stores its refusal, which a first attempt does not. */
+    static void outcomes() throws Exception {
+        Bucket outcomes = cluster().createBucket("outcomes");
+        VersionId first = outcomes.put("file", content(190, 300)).version();
+        VersionId refused = VersionId.notBefore(first.notBeforeMillis().orElseThrow(), 1);
+        VersionId delete = VersionId.notBefore(first.notBeforeMillis().orElseThrow(), 2);
+        VersionId replaced = VersionId.notBefore(first.notBeforeMillis().orElseThrow(), 3);
+        try {
+            outcomes.put("file", content(191, 10), PutOptions.ifMatch(refused.toString()).retryOf(refused));
+        } catch (PreconditionFailedException expected) {
+            WRITTEN.put("outcomes.refused", refused.toString());
+        }
+        outcomes.delete("file");
+        outcomes.delete("file", DeleteOptions.defaults().withVersion(delete));
+        WRITTEN.put("outcomes.delete", delete.toString());
+        FileInfo gone = outcomes.put("file", content(192, 200), PutOptions.defaults().withVersion(replaced));
+        WRITTEN.put("outcomes.replaced", gone.version() + " " + gone.etag() + " " + gone.modifiedAt());
+        for (int put = 0; put < 20; put++) {
+            outcomes.put("file", content(193, 100));
+        }
     }
 
     static void rulesOfS3() throws Exception {

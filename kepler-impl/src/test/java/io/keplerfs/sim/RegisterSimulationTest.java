@@ -92,23 +92,30 @@ class RegisterSimulationTest {
     @ParameterizedTest
     @ValueSource(
             strings = {
-                "RETRY_WITHOUT_MEMORY",
-                "TRUST_SHORT_LINES",
                 "REFUSE_WITHOUT_FINISHING",
                 "READ_WITHOUT_FINISHING",
                 "CARRY_AT_FRESH_BALLOT",
                 "REFUSE_FROM_CARRIED",
-                "FORGET_FENCE",
                 "REFUSE_TIMES_AHEAD",
                 "DELETE_AT_OWN_TIME"
             })
     @Tag("recorded")
     void aBugOfTheProtocolIsFound(String bug) {
+        hunt(bug, Level.SEVEN);
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"RETRY_WITHOUT_MEMORY", "TRUST_SHORT_LINES", "FORGET_FENCE"})
+    @Tag("recorded")
+    void aBugOfTheRulesWithoutLedgersIsFound(String bug) {
+        hunt(bug, Level.SIX);
+    }
+
+    private void hunt(String bug, Level level) {
         RecordedSeeds seeds = RecordedSeeds.of(getClass(), bug);
         Patch.named(bug)
                 .plant()
-                .run(() -> seeds.hunt(
-                        SEEDS_TO_FIND_A_BUG, seed -> new RegisterSimulation(seed, false, PlantedBugs.NONE).run()));
+                .run(() -> seeds.hunt(SEEDS_TO_FIND_A_BUG, seed -> new RegisterSimulation(seed, false, level).run()));
     }
 
     @Test
@@ -128,7 +135,9 @@ class RegisterSimulationTest {
     @Tag("recorded")
     void aBugOfTheDisksIsFound(DiskBug bug) {
         RecordedSeeds seeds = RecordedSeeds.of(getClass(), bug.name());
-        seeds.hunt(SEEDS_TO_FIND_A_BUG, seed -> new RegisterSimulation(seed, false, PlantedBugs.of(bug)).run());
+        // Only at level 6 does an owner remember writes beside the value.
+        Level level = bug == DiskBug.MEMORY_DROPPED ? Level.SIX : Level.SEVEN;
+        seeds.hunt(SEEDS_TO_FIND_A_BUG, seed -> new RegisterSimulation(seed, false, PlantedBugs.of(bug), level).run());
     }
 
     @ParameterizedTest
@@ -136,6 +145,8 @@ class RegisterSimulationTest {
     @Tag("recorded")
     void aBugOfTheMoveIsFound(TransferBug bug) {
         RecordedSeeds seeds = RecordedSeeds.of(getClass(), bug.name());
-        seeds.hunt(SEEDS_TO_FIND_A_BUG, seed -> new RegisterSimulation(seed, true, PlantedBugs.of(bug)).run());
+        seeds.hunt(
+                SEEDS_TO_FIND_A_BUG,
+                seed -> new RegisterSimulation(seed, true, PlantedBugs.of(bug), Level.SEVEN).run());
     }
 }

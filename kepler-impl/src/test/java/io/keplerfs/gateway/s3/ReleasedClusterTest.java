@@ -28,6 +28,7 @@ import io.keplerfs.ListOptions;
 import io.keplerfs.PartInfo;
 import io.keplerfs.PartUpload;
 import io.keplerfs.PartUploadInfo;
+import io.keplerfs.PreconditionFailedException;
 import io.keplerfs.PutOptions;
 import io.keplerfs.admin.AccessKey;
 import io.keplerfs.admin.AccessKeys;
@@ -49,6 +50,7 @@ import io.keplerfs.folder.PastFolder;
 import io.keplerfs.follow.feed.SystemBucket;
 import io.keplerfs.nio.KeplerFileSystems;
 import io.keplerfs.values.Target;
+import io.keplerfs.values.VersionId;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -128,7 +130,8 @@ class ReleasedClusterTest {
         COMMIT_8795F032(6),
         COMMIT_35C07748(6),
         COMMIT_849B634C(6),
-        LEVEL_7(7);
+        LEVEL_7(7),
+        LEVEL_7_LEDGER(7);
 
         final int level;
 
@@ -274,6 +277,22 @@ class ReleasedClusterTest {
                 .containsAll(IntStream.rangeClosed(1, FormatLevel.NEWEST.number())
                         .boxed()
                         .toList());
+    }
+
+    @Test
+    void retriesGetTheOutcomesOfTheirFirstAttempts() throws IOException {
+        assumeSince(Fixture.LEVEL_7_LEDGER);
+        Bucket outcomes = bucket("outcomes");
+        VersionId replaced = VersionId.parse(written("outcomes.replaced").split(" ", -1)[0]);
+        PutOptions refused = PutOptions.defaults().retryOf(VersionId.parse(written("outcomes.refused")));
+        DeleteOptions delete = DeleteOptions.defaults().retryOf(VersionId.parse(written("outcomes.delete")));
+
+        assertWritten(
+                outcomes.put("file", content(192, 200), PutOptions.defaults().retryOf(replaced)), "outcomes.replaced");
+        assertThatThrownBy(() -> outcomes.put("file", content(191, 10), refused))
+                .isInstanceOf(PreconditionFailedException.class);
+        assertThat(outcomes.delete("file", delete)).isFalse();
+        assertBytes(outcomes.get("file"), content(193, 100));
     }
 
     @Test
