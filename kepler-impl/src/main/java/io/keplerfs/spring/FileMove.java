@@ -22,9 +22,9 @@ import org.springframework.core.io.Resource;
  *
  * <p>The move runs in the background, on one instance at a time, and any instance goes on after a crash. It stores each file as {@link
  * KeplerTemplate#storeStream} does, checks its size, and then sets the key. It never changes the old content. For as long as the bean
- * exists, it compares all rows with their old content again and again, and follows what instances without KeplerFS have written or removed.
- * So clear the old content of a row whenever you set or clear its key, and remove the bean before you delete the rest. The health indicator
- * shows the move under {@code moves}. It needs spring-jdbc. See docs/java/attachments.md#moving-existing-files.
+ * exists, it compares all rows with their old content again and again, and follows what instances without KeplerFS have written. It never
+ * clears a key or replaces an upload, and reports a conflict where it cannot know which side of a row is right. The health indicator shows
+ * the move under {@code moves}. It needs spring-jdbc. See docs/java/attachments.md#moving-existing-files.
  */
 public final class FileMove {
     /** Finds the old content of a row. It runs on a thread of KeplerFS, outside any transaction, and many times for each row. */

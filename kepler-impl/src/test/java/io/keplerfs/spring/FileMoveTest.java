@@ -19,6 +19,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import javax.sql.DataSource;
 import org.junit.jupiter.api.BeforeEach;
@@ -27,6 +28,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.boot.actuate.health.HealthIndicator;
 import org.springframework.boot.autoconfigure.ImportAutoConfiguration;
 import org.springframework.boot.test.context.SpringBootTest;
@@ -36,6 +38,7 @@ import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
 import org.springframework.core.io.ByteArrayResource;
 import org.springframework.core.io.FileSystemResource;
+import org.springframework.core.io.Resource;
 import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.jdbc.datasource.DriverManagerDataSource;
 import org.springframework.test.context.TestContext;
@@ -72,7 +75,7 @@ class FileMoveTest {
                         "kepler.uploads.pets.keys=SELECT photo FROM pet");
     }
 
-    private static void awaitHealth(ApplicationContext context, String... texts) {
+    static void awaitHealth(ApplicationContext context, String... texts) {
         HealthIndicator health = context.getBean("keplerHealthIndicator", HealthIndicator.class);
         await().atMost(Applications.PATIENCE.multipliedBy(2))
                 .untilAsserted(() -> assertThat(
@@ -167,15 +170,15 @@ class FileMoveTest {
 
     @Test
     void whatAnOldInstanceWritesDuringAndAfterTheMoveReachesItsRow() {
-        sql.execute("ALTER TABLE pet ADD COLUMN old VARCHAR DEFAULT 'aaaa'");
+        FileMove.Source column = oldColumn();
         AtomicInteger reads = new AtomicInteger();
         FileMove.Source racing = row -> {
-            String old = sql.queryForObject("SELECT old FROM pet WHERE id = ?", String.class, row.get("id"));
-            if (reads.incrementAndGet() == 2) {
+            Resource old = column.open(row);
+            if (reads.incrementAndGet() == 3) {
                 sql.update("UPDATE pet SET old = 'bbbb' WHERE id = 1");
                 sql.update("UPDATE pet SET name = 'c.txt' WHERE id = 3");
             }
-            return old == null ? null : new ByteArrayResource(old.getBytes(UTF_8));
+            return old;
         };
 
         application(move(database, racing)).run(context -> {
@@ -186,6 +189,81 @@ class FileMoveTest {
             sql.update("UPDATE pet SET old = 'cccc' WHERE id = 2");
             awaitHealth(context, "state=done", "moved=6");
             assertThat(contents(context)).containsExactly("bbbb", "cccc", "aaaa");
+        });
+    }
+
+    private FileMove.Source oldColumn() {
+        sql.execute("ALTER TABLE pet ADD COLUMN old VARCHAR DEFAULT 'aaaa'");
+        return row -> {
+            String old = sql.queryForObject("SELECT old FROM pet WHERE id = ?", String.class, row.get("id"));
+            return old == null ? null : new ByteArrayResource(old.getBytes(UTF_8));
+        };
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"NULL", "''"})
+    void aCleanupOfTheOldContentTakesNoFileAway(String nothing) {
+        application(FileMove.of(database, "files/pets/", "pet.photo", oldColumn()))
+                .run(context -> {
+                    awaitHealth(context, "state=done");
+
+                    sql.update("UPDATE pet SET old = " + nothing + " WHERE id = 2");
+
+                    awaitHealth(context, "moved=3, failed=0, conflicts=1");
+                    assertThat(contents(context)).containsExactly("aaaa", "aaaa", "aaaa");
+                });
+    }
+
+    @Test
+    void aClearedKeyReturnsOnlyOnRequest() {
+        application(move(database, oldColumn())).run(context -> {
+            awaitHealth(context, "state=done");
+
+            sql.update("UPDATE pet SET photo = NULL WHERE id = 2");
+            awaitHealth(context, "moved=3, failed=0, conflicts=1");
+            assertThat(keysOfRows()).hasSize(2);
+
+            sql.update("UPDATE pet SET photo = 'move' WHERE id = 2");
+            awaitHealth(context, "state=done", "moved=4");
+            assertThat(contents(context)).containsExactly("aaaa", "aaaa", "aaaa");
+        });
+    }
+
+    @Test
+    void anUploadStaysWhenTheMissingDirectoryReturns() {
+        AtomicBoolean isMounted = new AtomicBoolean();
+        sql.update("UPDATE pet SET photo = 'pets/upload' WHERE id = 1");
+
+        application(move(database, row -> isMounted.get() ? FOUR_BYTES.open(row) : null))
+                .run(context -> {
+                    files(context).put("pets/upload", "later".getBytes(UTF_8));
+                    awaitHealth(context, "state=done");
+
+                    isMounted.set(true);
+
+                    awaitHealth(context, "moved=2, failed=0, conflicts=1");
+                    assertThat(keysOfRows().get(0)).isEqualTo("pets/upload");
+                });
+    }
+
+    @Test
+    void aFileThatIsRemovedWhileItIsStoredGetsNoRow() {
+        FileMove.Source column = oldColumn();
+        FileMove.Source racing = row -> column.open(row) == null
+                ? null
+                : new ByteArrayResource(new byte[4]) {
+                    /** A move asks for the name only when it stores the file. */
+                    @Override
+                    public String getFilename() {
+                        sql.update("UPDATE pet SET photo = NULL, old = NULL WHERE id = ?", row.get("id"));
+                        return "photo";
+                    }
+                };
+
+        application(move(database, racing)).run(context -> {
+            awaitHealth(context, "state=done", "moved=0");
+
+            assertThat(storedKeys(context)).isEmpty();
         });
     }
 

@@ -11,13 +11,11 @@ import io.keplerfs.text.Escapes;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BooleanSupplier;
-import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.springframework.core.io.Resource;
@@ -28,17 +26,17 @@ import org.springframework.jdbc.BadSqlGrammarException;
  * Compares each row with its old content once. Instances without KeplerFS may write that at any time, and nothing shows whether one still
  * runs. So rows with a key count too, and a later pass corrects what this one has raced with. Confined to the thread of its move.
  *
- * <p>A key <i>stands for</i> the old content from which it was {@linkplain MoveRow moved}, or beside which it was {@linkplain SeenUploads
- * seen}. A row without a key stands for none. The first line that fits decides:
+ * <p>It never clears a key, and never replaces an {@linkplain MoveRow upload}. Old content that is missing may have been removed by its user,
+ * cleaned up by an operator, or be out of reach of this instance, and a row does not tell which. In a <i>conflict</i>, both sides stay.
  *
  * <pre>
- * the key stands for the present old content          nothing changes
- * an upload has the bytes of the old content          the key stands for that from now on
- * an upload that stands for nothing, no old content   the same
- * an upload that stands for nothing                   a conflict, because either may be later. Both stay
- * no old content                                      the key goes, if {@link Removals} agrees
- * otherwise                                           the old content is stored, and its key replaces the one that was read
+ * the row has   no old content                           other old content than its key stands for
+ * no key        right                                    it is moved, or a conflict if the row has had a key
+ * a moved key   a conflict, also if it has become empty  it is moved again
+ * an upload     right, or a conflict if it had a twin    a conflict
  * </pre>
+ *
+ * <p>A <i>twin</i> is old content with the bytes of the upload. The {@link MoveMarks} know of twins and of former keys.
  *
  * <p>A file is stored before its row gets the key, and one file at a time. So a crash leaves at most one file without a row.
  */
@@ -46,7 +44,12 @@ final class MovePass {
     /** The hash of no content. */
     private static final long NONE = 0;
 
+    private static final long EMPTY = Hashing.sha256().hashBytes(new byte[0]).asLong();
+
     private static final int MOST_LOGGED = 10;
+    private static final String GONE =
+            "stays, although its old content has gone. Clear the key if its user has removed it";
+    private static final String OR_REQUEST = ", or set the key to '" + MoveRow.REQUEST + "' if it is the right file";
 
     private static final Logger log = LoggerFactory.getLogger(MovePass.class);
 
@@ -54,30 +57,27 @@ final class MovePass {
     private final MoveTable table;
     private final Bucket files;
     private final MoveRunner.Storage storage;
-    private final SeenUploads uploads;
+    private final MoveMarks marks;
     private final MoveProgress progress;
 
-    /** The first rows that have lost their old content. */
-    private final List<MoveRow> emptied = new ArrayList<>();
-
-    private long emptiedCount;
-    private long intact;
     private long differing;
     private long failures;
     private long conflicts;
 
-    MovePass(MovePlan plan, Bucket files, MoveRunner.Storage storage, SeenUploads uploads, MoveProgress progress) {
+    MovePass(MovePlan plan, Bucket files, MoveRunner.Storage storage, MoveMarks marks, MoveProgress progress) {
         this.plan = plan;
         this.table = new MoveTable(plan);
         this.files = files;
         this.storage = storage;
-        this.uploads = uploads;
+        this.marks = marks;
         this.progress = progress;
     }
 
     /** Returns whether it has seen all rows, and each had its right file already. */
-    boolean run(Removals removals, BooleanSupplier mayGoOn) throws KeplerException {
-        progress.beginPass(table.count());
+    boolean run(BooleanSupplier mayGoOn) {
+        long expected = table.count();
+        long seen = 0;
+        progress.beginPass(expected);
         List<MoveRow> rows = table.after(Optional.empty());
         for (; !rows.isEmpty(); rows = table.after(Optional.of(rows.get(rows.size() - 1)))) {
             for (MoveRow row : rows) {
@@ -85,12 +85,21 @@ final class MovePass {
                     return false;
                 }
                 tryRow(row, mayGoOn);
+                seen++;
             }
         }
-        uploads.save();
-        conclude(removals.judge(emptied, intact));
+        boolean isWhole = seen >= expected || seen >= table.count();
+        if (!isWhole) {
+            log.warn(
+                    "a pass has seen only {} of the {} rows of {}. If that recurs, the database sorts {} in another way than it"
+                            + " compares them. Name an enum of MariaDB as CONCAT(column) in FileMove.withId",
+                    seen,
+                    expected,
+                    plan.table(),
+                    plan.ids());
+        }
         progress.endPass(failures, conflicts);
-        return differing + emptiedCount + failures + conflicts == 0;
+        return isWhole && differing + failures + conflicts == 0;
     }
 
     private void tryRow(MoveRow row, BooleanSupplier mayGoOn) {
@@ -114,36 +123,42 @@ final class MovePass {
 
     /** Returns whether the row has its right file now. */
     private boolean settle(MoveRow row) throws Exception {
-        Optional<String> upload =
-                row.presentKey().filter(key -> row.movedContent().isEmpty());
-        Optional<Long> known =
-                upload.isPresent() ? uploads.recall(row) : row.movedContent().or(() -> Optional.of(NONE));
         Resource old = plan.content().open(row.columns());
-        if (old != null && upload.isPresent() && known.orElse(NONE) == NONE && !old.exists()) {
-            return true; // It proves nothing for later, because a directory may only be missing on this instance.
-        }
-        long content = old == null ? NONE : hashOf(old.getInputStream());
-        if (known.equals(Optional.of(content))) {
-            intact += content == NONE ? 0 : 1;
-            return true;
-        } else if (upload.isPresent() && (content == NONE ? known.isEmpty() : content == hashOfFile(upload.get()))) {
-            uploads.remember(row, content);
-            return true;
-        } else if (known.isEmpty()) {
-            warn(++conflicts, row, "is an upload, but the row has other old content. Clear either that or the key");
-            return false;
-        } else if (content == NONE) {
-            if (emptiedCount++ <= Removals.MOST) {
-                emptied.add(row);
+        long content = old == null || (row.isUpload() && !old.exists()) ? NONE : hashOf(old.getInputStream());
+        if (row.presentKey().isEmpty()) {
+            if (content == NONE) {
+                return true;
             }
-            return false;
+            return marks.has(row.hashOfId())
+                    ? conflict(row, "has lost its key, but not its old content. Clear that" + OR_REQUEST)
+                    : move(row, content);
+        } else if (content != NONE) {
+            marks.add(row.hashOfId());
         }
-        differing++;
+        if (row.isUpload()) {
+            return compareUpload(row, content);
+        } else if (row.movedContent().equals(Optional.of(content))) {
+            return true;
+        } else if (content == NONE || (content == EMPTY && !row.isRequest())) {
+            return conflict(row, GONE);
+        }
         return move(row, content);
     }
 
-    private long hashOfFile(String key) throws IOException {
-        return hashOf(files.snapshot(key, GetOptions.defaults()).stream());
+    private boolean compareUpload(MoveRow row, long content) throws IOException {
+        if (content == NONE) {
+            return !marks.has(row.hashWithKey()) || conflict(row, GONE);
+        } else if (content != hashOf(files.snapshot(row.presentKey().orElseThrow(), GetOptions.defaults()).stream())) {
+            return conflict(row, "is an upload, but the row has other old content. Clear that" + OR_REQUEST);
+        }
+        marks.add(row.hashWithKey());
+        return true;
+    }
+
+    /** Returns false, because the row is not known to be right. */
+    private boolean conflict(MoveRow row, String what) {
+        warn(++conflicts, row, what);
+        return false;
     }
 
     private static long hashOf(InputStream content) throws IOException {
@@ -155,6 +170,7 @@ final class MovePass {
 
     /** The key needs the hash first, so this reads the content again. Returns false if that or the row has changed meanwhile. */
     private boolean move(MoveRow row, long hash) throws Exception {
+        differing++;
         Resource old = plan.content().open(row.columns());
         if (old == null) {
             return false;
@@ -175,45 +191,37 @@ final class MovePass {
             if (isSame && stored.sizeBytes() != size) {
                 throw new IOException("its content has " + stored.sizeBytes() + " bytes instead of " + size);
             }
-            mayHaveRow.set(isSame && replaceKey(row, stored.key(), () -> mayHaveRow.set(true)));
-            return mayHaveRow.get();
+            mayHaveRow.set(
+                    isSame && stillHas(row, hash) && table.setKey(row, stored.key(), () -> mayHaveRow.set(true)));
         } finally {
             if (!mayHaveRow.get()) {
                 discard(stored);
             }
         }
+        if (mayHaveRow.get()) {
+            noteMoved(row);
+        }
+        return mayHaveRow.get();
     }
 
-    /** Another row may share the former file, so a sweep decides about that. */
-    private boolean replaceKey(MoveRow row, @Nullable String key, Runnable beforeCommit) {
-        boolean isReplaced = table.setKey(row, key, beforeCommit);
-        if (isReplaced) {
-            progress.countMoved();
-            row.presentKey().ifPresent(former -> {
-                log.info(
-                        "the row {} of {} has given up {}, because its old content has {}",
-                        Escapes.visible(row.id()),
-                        plan.table(),
-                        Escapes.visible(UploadPath.withoutName(former)),
-                        key == null ? "gone" : "changed");
-                storage.giveUp(former);
-            });
-        }
-        return isReplaced;
+    /** Storing takes a while, and the removal of a file that has no key yet changes only the old content. */
+    private boolean stillHas(MoveRow row, long hash) throws Exception {
+        Resource old = plan.content().open(row.columns());
+        return old != null && hashOf(old.getInputStream()) == hash;
     }
 
-    private void conclude(Removals.Verdict verdict) {
-        for (MoveRow row : emptied) {
-            if (verdict == Removals.Verdict.FOLLOW && replaceKey(row, null, () -> {})) {
-                progress.countSettled();
-            } else if (verdict == Removals.Verdict.DOUBT) {
-                warn(
-                        ++conflicts,
-                        row,
-                        "stays, because too many rows have lost their old content to take that for removals");
-            }
-        }
-        conflicts += emptiedCount - emptied.size();
+    /** The mark follows the commit, or a crash would leave a conflict. Another row may share the former file, so a sweep decides about that. */
+    private void noteMoved(MoveRow row) throws KeplerException {
+        progress.countMoved();
+        row.presentKey().filter(key -> !row.isRequest()).ifPresent(former -> {
+            log.info(
+                    "the row {} of {} has given up {}, because its old content has changed",
+                    Escapes.visible(row.id()),
+                    plan.table(),
+                    Escapes.visible(UploadPath.withoutName(former)));
+            storage.giveUp(former);
+        });
+        marks.add(row.hashOfId());
     }
 
     /** To tell its length, a resource around an open stream would use that up. */

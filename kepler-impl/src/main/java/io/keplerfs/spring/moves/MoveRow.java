@@ -27,6 +27,9 @@ import org.jspecify.annotations.Nullable;
 record MoveRow(List<Object> ids, @Nullable String key, Map<String, Object> columns) {
     private static final Pattern MOVED = Pattern.compile("(?:^|/)moved-([0-9a-f]{16})-([0-9a-f]{16})-[^/]*$");
 
+    /** In place of a key, this word asks for the old content, which ends a conflict. */
+    static final String REQUEST = "move";
+
     /** A binary id is an array, which equals no other. */
     String id() {
         return Arrays.deepToString(ids.toArray());
@@ -34,6 +37,18 @@ record MoveRow(List<Object> ids, @Nullable String key, Map<String, Object> colum
 
     Optional<String> presentKey() {
         return Optional.ofNullable(key).filter(text -> !text.isEmpty());
+    }
+
+    boolean isRequest() {
+        return REQUEST.equals(key);
+    }
+
+    boolean isUpload() {
+        return presentKey().isPresent() && !isRequest() && movedContent().isEmpty();
+    }
+
+    long hashOfId() {
+        return hash(id());
     }
 
     /** Stands for this row while it has this key. */
@@ -62,7 +77,7 @@ record MoveRow(List<Object> ids, @Nullable String key, Map<String, Object> colum
     }
 
     private String hexOfId() {
-        return HexFormat.of().toHexDigits(hash(id()));
+        return HexFormat.of().toHexDigits(hashOfId());
     }
 
     private static long hash(String text) {

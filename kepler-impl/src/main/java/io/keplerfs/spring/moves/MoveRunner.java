@@ -40,7 +40,7 @@ public final class MoveRunner implements AutoCloseable {
     /** The locks are in the trash of the bucket, where the application does not list them. */
     private static final String LOCKS = ".kepler-moves/";
 
-    private static final String UPLOADS = ".kepler-move-uploads/";
+    private static final String MARKS = ".kepler-move-marks/";
 
     /** A pass reads all old content. If it changes nothing, the instance rests for so many times as long. */
     private static final int REST_PER_CHECK = 10;
@@ -67,7 +67,6 @@ public final class MoveRunner implements AutoCloseable {
     private volatile boolean isClosed;
 
     // Confined to the thread.
-    private final Removals removals = new Removals(Instant::now);
     private Duration shortestRest = Duration.ZERO;
 
     /** @param name is the same on all instances */
@@ -155,9 +154,9 @@ public final class MoveRunner implements AutoCloseable {
             becomeUnlessDone("moving");
             Instant began = Instant.now();
             long movedBefore = progress.moved();
-            SeenUploads uploads = SeenUploads.load(cluster.bucket(plan.folder().trash()), UPLOADS + name);
-            boolean isDone = new MovePass(plan, cluster.bucket(plan.folder().bucket()), storage, uploads, progress)
-                    .run(removals, () -> !isClosed && lock.isHeld());
+            MoveMarks marks = new MoveMarks(cluster.bucket(plan.folder().trash()), MARKS + name + "/");
+            boolean isDone = new MovePass(plan, cluster.bucket(plan.folder().bucket()), storage, marks, progress)
+                    .run(() -> !isClosed && lock.isHeld());
             progress.showChecked(Optional.of(began).filter(time -> isDone));
             become(isDone ? "done" : "resting before the next pass");
             if (progress.moved() == movedBefore && lock.isHeld()) {

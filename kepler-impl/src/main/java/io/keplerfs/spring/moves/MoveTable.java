@@ -93,19 +93,19 @@ final class MoveTable {
      *
      * @param beforeCommit after any failure that comes before it, no row has the key
      */
-    boolean setKey(MoveRow row, @Nullable String key, Runnable beforeCommit) {
+    boolean setKey(MoveRow row, String key, Runnable beforeCommit) {
         List<Object> parameters = new ArrayList<>();
-        Optional.ofNullable(key).ifPresent(parameters::add);
+        parameters.add(key);
         parameters.addAll(row.ids());
         Optional.ofNullable(row.key()).ifPresent(parameters::add);
-        String update = "UPDATE " + plan.table() + " SET " + plan.keyColumn() + (key == null ? " = NULL" : " = ?")
-                + " WHERE " + String.join(" = ? AND ", plan.ids()) + " = ? AND " + plan.keyColumn()
+        String update = "UPDATE " + plan.table() + " SET " + plan.keyColumn() + " = ? WHERE "
+                + String.join(" = ? AND ", plan.ids()) + " = ? AND " + plan.keyColumn()
                 + (row.key() == null ? " IS NULL" : " = ?");
         return Objects.requireNonNull(transactions.execute(status -> {
             int changed = statements().update(update, parameters.toArray());
             if (changed > 1) {
                 throw wrongId();
-            } else if (changed == 1 && key != null && !key.equals(keyOf(row))) {
+            } else if (changed == 1 && !key.equals(keyOf(row))) {
                 throw new InvalidDataAccessApiUsageException(
                         "the column " + plan.keyColumn() + " does not keep a key as it is. Make it a VARCHAR(255)");
             }

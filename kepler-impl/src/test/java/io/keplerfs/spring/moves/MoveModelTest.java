@@ -37,12 +37,12 @@ class MoveModelTest {
     @ParameterizedTest
     @CsvSource({
         "move-looks-only-at-rows-without-a-key, stale bytes",
-        "move-ignores-removals, stale bytes",
-        "move-forgets-its-uploads, stale bytes",
+        "move-ignores-removals, but health says",
+        "move-forgets-its-uploads, but health says",
+        "move-forgets-former-keys, is back",
         "move-overwrites-a-later-key, has lost its upload",
         "move-prefers-the-old-content, has lost its upload",
-        "move-follows-removals-at-once, with the old space",
-        "move-follows-any-number-of-removals, with the old space"
+        "move-follows-emptied-content, with the old space"
     })
     void aPlantedBugIsFound(String bug, String violation) {
         PatchedCode planted = Patch.named(bug).plant().inPlace();

@@ -7,7 +7,6 @@ import io.keplerfs.Bucket;
 import io.keplerfs.FileInfo;
 import io.keplerfs.IndeterminateException;
 import io.keplerfs.KeplerCluster;
-import io.keplerfs.KeplerException;
 import io.keplerfs.inner.UploadPath;
 import io.keplerfs.sim.plans.SeedRuns;
 import io.keplerfs.sim.whole.SimThreads;
@@ -21,7 +20,6 @@ import java.lang.reflect.Method;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
-import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -48,22 +46,26 @@ import org.springframework.transaction.TransactionException;
  * meanwhile, without their lock, as if each had lost it. They stall, are killed, and lose the answers of the cluster and of commits.
  *
  * <ul>
- *   <li>An upload keeps its row until an old instance writes that.
- *   <li>In the end, each row has the bytes of its last write, or is an upload that the move reports as a conflict.
+ *   <li>No move takes a key or an upload away, and none brings a removed file back that a pass has seen in its row.
+ *   <li>In the end, each row has the bytes of its last write, or is reported as a conflict, or no pass could see that write.
+ *   <li>After the conflicts are resolved as the manual says, the move is done.
  *   <li>Each fault leaves at most one file of which no sweep learns.
- *   <li>An operator who then clears all old content, at once or slowly, takes no key away.
+ *   <li>An operator who then clears or empties the old content, in batches, changes no key.
  * </ul>
  */
 final class MoveSimulation {
     private static final UploadPath FOLDER = UploadPath.parse("shop/pets/");
-    private static final int ROWS = 9;
+    private static final int ROWS = 6;
 
-    /** The other rows keep their old content, so that the removals are few enough to be followed. */
+    /** The other rows keep their first content. */
     private static final int WRITTEN_ROWS = 4;
 
-    private static final int WRITES = 30;
+    private static final int MOST_WRITES = 30;
 
-    /** What the new release does to the old content when it stores an upload. */
+    /** The longest pause between two passes, once the faults have ended. */
+    private static final Duration REST = Duration.ofSeconds(10);
+
+    /** What the new release does to the old content when it stores or removes an upload. */
     private enum Release {
         CLEARS,
         WRITES_BOTH,
@@ -79,13 +81,22 @@ final class MoveSimulation {
     private final Release release;
     private final Map<Integer, Optional<String>> lastWrites = new TreeMap<>();
 
-    /** The rows whose last write was an upload, with its key. */
+    /** The rows that have an upload, with its key. */
     private final Map<Integer, String> uploads = new TreeMap<>();
 
-    /** The rows in which an old instance has overtaken an upload before any pass could see that. */
-    private final Set<Integer> undecidable = new TreeSet<>();
+    private final Map<Integer, String> uploadedBytes = new TreeMap<>();
 
-    private final Map<Integer, Integer> passesBeforeUpload = new TreeMap<>();
+    /** The number of passes that had begun before the last write of each row. */
+    private final Map<Integer, Integer> passesBeforeWrite = new TreeMap<>();
+
+    /** The rows whose last write left no trace, because no pass had seen them before. */
+    private final Set<Integer> unseen = new TreeSet<>();
+
+    /** The rows whose key a new instance has cleared, and which have not been written since. */
+    private final Set<Integer> removed = new TreeSet<>();
+
+    private final Set<Integer> everWithKey = new TreeSet<>();
+    private final Set<Integer> withKey = new TreeSet<>();
     private final Set<String> withoutSweep = new TreeSet<>();
     private final WholeNode node;
     private final int movers;
@@ -133,15 +144,21 @@ final class MoveSimulation {
         for (int mover = 0; mover < movers; mover++) {
             running.add(world.threads.start(world.outside(), this::moveForEver));
         }
-        for (int write = 0; write < WRITES; write++) {
+        for (int left = world.random.nextInt(MOST_WRITES); left >= 0; left--) {
             world.pass(world.upTo(world.oneIn(4) ? 30_000 : 2_000));
             write(world.random.nextInt(WRITTEN_ROWS));
         }
         hasFaults = false;
-        world.pass(Duration.ofMinutes(9));
+        settle();
         checkRows();
+        resolveConflicts();
+        removeKnownFiles();
         freeOldSpace();
         require(running.stream().noneMatch(CompletableFuture::isDone), "a mover has ended: " + running);
+    }
+
+    private void settle() {
+        world.pass(REST.multipliedBy(5));
     }
 
     private KeplerCluster cluster() {
@@ -173,14 +190,15 @@ final class MoveSimulation {
         return Objects.toString(column("photo", id)).contains("upload-");
     }
 
+    private boolean wasSeen(int id) {
+        return lastWholePass >= passesBeforeWrite.getOrDefault(id, 0);
+    }
+
     private void write(int id) {
-        checkUploads();
+        checkKeys();
         switch (world.random.nextInt(8)) {
             case 0, 1 -> upload(id);
-            case 2 -> {
-                note("removal by a new instance", id, Optional.empty());
-                sql.update("UPDATE pet SET photo = NULL, old = NULL WHERE id = ?", id);
-            }
+            case 2 -> remove(id);
             case 3 -> {
                 if (column("old", id) != null) {
                     writeOld(id, Optional.empty());
@@ -190,21 +208,36 @@ final class MoveSimulation {
         }
     }
 
-    private void note(String event, int id, Optional<String> content) {
+    private void note(String event, int id, Optional<String> content, boolean leavesTrace) {
         world.note(event, id + " " + content);
         lastWrites.put(id, content);
+        passesBeforeWrite.put(id, begunPasses);
+        removed.remove(id);
+        unseen.remove(id);
+        if (!leavesTrace) {
+            unseen.add(id);
+        }
+    }
+
+    private void remove(int id) {
+        String old = release == Release.FORGETS ? column("old", id) : null;
+        boolean isKnown = column("photo", id) != null && old != null && wasSeen(id);
+        note("removal by a new instance", id, Optional.empty(), old == null || isKnown);
         uploads.remove(id);
+        withKey.remove(id);
+        if (isKnown && movers == 1) { // A second one may have stalled since before the row had its key.
+            removed.add(id);
+        } else if (old != null) {
+            unseen.add(id);
+        }
+        sql.update("UPDATE pet SET photo = NULL, old = ? WHERE id = ?", old, id);
     }
 
     private void writeOld(int id, Optional<String> content) {
-        // With two movers, a pass that has stalled may write older knowledge over that of a later one.
-        if (hasUpload(id)
-                && (release == Release.FORGETS
-                        || movers > 1
-                        || lastWholePass < passesBeforeUpload.getOrDefault(id, 0))) {
-            undecidable.add(id);
-        }
-        note("write of an old instance", id, content);
+        boolean leavesTrace = content.isPresent()
+                || !hasUpload(id)
+                || (wasSeen(id) && Objects.equals(uploadedBytes.get(id), column("old", id)));
+        note("write of an old instance", id, content, leavesTrace);
         sql.update("UPDATE pet SET old = ? WHERE id = ?", content.orElse(null), id);
     }
 
@@ -212,57 +245,107 @@ final class MoveSimulation {
         String content = newContent();
         String key = "pets/upload-" + numbers;
         call(() -> cluster().bucket(FOLDER.bucket()).put(key, content.getBytes(UTF_8)));
-        note("upload", id, Optional.of(content));
+        note("upload", id, Optional.of(content), /* leavesTrace= */ true);
         uploads.put(id, key);
-        undecidable.remove(id);
-        passesBeforeUpload.put(id, begunPasses);
+        uploadedBytes.put(id, content);
         String old = release == Release.FORGETS ? column("old", id) : release == Release.CLEARS ? null : content;
         sql.update("UPDATE pet SET photo = ?, old = ? WHERE id = ?", key, old, id);
+        noteKeys();
     }
 
-    private void checkUploads() {
+    private void noteKeys() {
+        withKey.addAll(sql.queryForList("SELECT id FROM pet WHERE photo IS NOT NULL", Integer.class));
+        everWithKey.addAll(withKey);
+    }
+
+    private void checkKeys() {
         uploads.forEach(
                 (id, key) -> require(key.equals(column("photo", id)), "the row " + id + " has lost its upload"));
+        withKey.forEach(id -> require(column("photo", id) != null, "the row " + id + " has lost its key"));
+        removed.forEach(id -> require(column("photo", id) == null, "the removed file of " + id + " is back"));
+    }
+
+    private Optional<String> served(int id) {
+        return Optional.ofNullable(column("photo", id))
+                .map(key ->
+                        new String(call(() -> cluster().bucket(FOLDER.bucket()).get(key)), UTF_8));
     }
 
     private void checkRows() {
-        checkUploads();
-        long conflicts = 0;
+        checkKeys();
+        long certain = 0;
+        long possible = 0;
         for (int id = 0; id < ROWS; id++) {
-            Optional<String> served = Optional.ofNullable(column("photo", id))
-                    .map(key -> new String(
-                            call(() -> cluster().bucket(FOLDER.bucket()).get(key)), UTF_8));
+            Optional<String> served = served(id);
             Optional<String> old = Optional.ofNullable(column("old", id));
-            conflicts += old.isPresent() && !old.equals(served) ? 1 : 0;
+            boolean isUndecidable = hasUpload(id) || old.isEmpty() || (served.isEmpty() && everWithKey.contains(id));
+            boolean isRight = served.equals(lastWrites.get(id)) || unseen.contains(id);
             require(
-                    served.equals(lastWrites.get(id)) || (hasUpload(id) && undecidable.contains(id)),
+                    old.equals(served) ? isRight : isUndecidable,
                     "the row " + id + " ends with stale bytes: " + served + " instead of " + lastWrites.get(id));
+            possible += old.equals(served) ? 0 : 1;
+            certain += old.equals(served) || (old.isEmpty() && hasUpload(id) && isRight) ? 0 : 1;
         }
+        long conflicts = (Long) Objects.requireNonNull(health.get("conflicts"));
         require(
-                isDone == (conflicts == 0) && Objects.equals(health.get("conflicts"), conflicts),
-                conflicts + " rows differ from their old content, but health says " + health);
+                isDone == (conflicts == 0) && certain <= conflicts && conflicts <= possible,
+                certain + " rows differ from their old content, but health says " + health);
         world.count(isDone ? "move that is done" : "move with a conflict");
         require(withoutSweep.size() <= faults, withoutSweep + " never had a row, after " + faults + " faults");
     }
 
+    /** The operator knows the last writes. */
+    private void resolveConflicts() {
+        lastWrites.forEach((id, content) -> {
+            boolean isOldRight = content.equals(Optional.ofNullable(column("old", id)));
+            if (content.isEmpty()) {
+                uploads.remove(id);
+                withKey.remove(id);
+                sql.update("UPDATE pet SET photo = NULL, old = NULL WHERE id = ?", id);
+            } else if (!isOldRight) {
+                sql.update("UPDATE pet SET old = NULL WHERE id = ?", id);
+            } else if (!content.equals(served(id))) {
+                uploads.remove(id);
+                sql.update("UPDATE pet SET photo = 'move' WHERE id = ?", id);
+            }
+        });
+        settle();
+        lastWrites.forEach((id, content) -> require(content.equals(served(id)), "the row " + id + " stays wrong"));
+        require(isDone, "the resolved move is not done: " + health);
+    }
+
+    /** Among the drawn writes, a removal is seldom the last one of a row that a pass has seen. */
+    private void removeKnownFiles() {
+        upload(0);
+        settle();
+        for (int id = 0; id < WRITTEN_ROWS; id++) {
+            if (id % 2 == 1) {
+                remove(id);
+            } else if (column("old", id) != null) {
+                writeOld(id, Optional.empty());
+            }
+        }
+        settle();
+        checkRows();
+    }
+
     private void freeOldSpace() {
         List<Map<String, Object>> keys = sql.queryForList("SELECT id, photo FROM pet ORDER BY id");
-        long pauseMillis = world.oneIn(2) ? 1 : 40_000;
-        for (int id = ROWS - 1; id >= 0; id--) {
-            sql.update("UPDATE pet SET old = NULL WHERE id = ?", id);
-            world.pass(world.upTo(pauseMillis));
+        String nothing = world.oneIn(2) ? null : "";
+        for (int below : List.of(ROWS - 1, 0)) {
+            sql.update("UPDATE pet SET old = ? WHERE id >= ? AND photo IS NOT NULL", nothing, below);
+            settle();
         }
-        world.pass(Duration.ofMinutes(7));
         require(
                 keys.equals(sql.queryForList("SELECT id, photo FROM pet ORDER BY id")),
                 "rows have lost their keys with the old space");
     }
 
     private boolean moveForEver() {
-        for (Mover mover = new Mover(); ; world.threads.sleep(world.upTo(hasFaults ? 3_000 : 60_000))) {
+        for (Mover mover = new Mover(); ; world.threads.sleep(world.upTo(hasFaults ? 3_000 : REST.toMillis()))) {
             try {
                 mover.pass();
-            } catch (Killed | KeplerException | TransactionException failure) {
+            } catch (Killed | TransactionException failure) {
                 world.count("broken pass");
             }
             mover = mover.isDead ? new Mover() : mover;
@@ -275,18 +358,16 @@ final class MoveSimulation {
         private final Bucket files = cluster.bucket(FOLDER.bucket());
         private final MovePlan plan =
                 new MovePlan(database(), FOLDER, "pet", "photo", List.of("id"), List.of(), this::open);
-        private final Removals removals =
-                new Removals(() -> Instant.ofEpochMilli(world.outside().wallMillis()));
         private boolean isDead;
 
-        void pass() throws KeplerException {
+        void pass() {
             int number = begunPasses++;
             int faultsBefore = faults;
             MoveProgress progress = new MoveProgress();
-            SeenUploads seen = SeenUploads.load(cluster.bucket(FOLDER.trash()), "seen");
-            isDone = new MovePass(plan, files, this, seen, progress).run(removals, () -> !isDead);
+            MoveMarks marks = new MoveMarks(cluster.bucket(FOLDER.trash()), "marks/");
+            isDone = new MovePass(plan, files, this, marks, progress).run(() -> !isDead);
             health = progress.details();
-            lastWholePass = faults == faultsBefore ? number : lastWholePass;
+            lastWholePass = faults == faultsBefore && !isDead ? Math.max(number, lastWholePass) : lastWholePass;
         }
 
         private boolean strikes(String fault, int oneIn) {
@@ -328,7 +409,7 @@ final class MoveSimulation {
 
         @Override
         public void giveUp(String key) {
-            world.count(key.contains("upload-") ? "upload that an old instance has replaced" : "outdated moved file");
+            world.count("outdated moved file");
         }
 
         private CompletableFuture<?> send(Object target, Method method, Object[] arguments) throws Exception {
@@ -352,6 +433,7 @@ final class MoveSimulation {
                         @Override
                         public void commit() throws SQLException {
                             super.commit();
+                            noteKeys();
                             sql.queryForList("SELECT photo FROM pet WHERE photo IS NOT NULL", String.class)
                                     .forEach(withoutSweep::remove);
                             if (strikes("lost commit", 20)) {
