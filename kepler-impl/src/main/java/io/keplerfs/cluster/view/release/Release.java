@@ -33,7 +33,8 @@ public record Release(String name, int oldestLevel, int newestLevel) {
 
     /** Whether this release is too old to work beside the other one at any level. */
     public boolean isTooOldFor(Release other) {
-        return newestLevel < other.oldestLevel || (!equals(other) && BEFORE_THE_LAST.matcher(name).matches());
+        return newestLevel < other.oldestLevel
+                || (!equals(other) && BEFORE_THE_LAST.matcher(name).matches());
     }
 
     /** Tells an operator why this release cannot work at a level, and what to do. */
