@@ -58,7 +58,7 @@ class LayersTest {
             entry("restore", List.of("admin", "values")),
             entry("folder", List.of("values", "restore")),
             entry("profile", List.of()),
-            entry("jdbc", List.of("restore")));
+            entry("jdbc", List.of("restore", "values")));
 
     /** The layers that each layer may use. A layer is a package with its children, and may also use kepler-api. */
     private static final Map<String, List<String>> LAYERS = layers();
