@@ -1,5 +1,6 @@
 package io.keplerfs.files;
 
+import io.keplerfs.base.wire.FormatLevel;
 import static io.keplerfs.files.VirtualCluster.DAY;
 import static io.keplerfs.files.VirtualCluster.HOUR;
 import static io.keplerfs.files.VirtualCluster.content;
@@ -37,7 +38,7 @@ class PartLifeCycleTest {
     private static final PutOptions PLAIN = PutOptions.defaults();
     private static final byte[] WHOLE = Bytes.concat(content(1), content(2));
 
-    private final VirtualCluster cluster = new VirtualCluster(3);
+    private VirtualCluster cluster = new VirtualCluster(3);
     private String key = "a";
     private String id = "";
 
@@ -136,6 +137,15 @@ class PartLifeCycleTest {
         // The owners release the pins of a dead node after a day.
         cluster.pass(DAY);
         assertStoredSoon(0);
+    }
+
+    /** Without a ledger, the later put leaves the commit in doubt. */
+    @Test
+    void aFileWhoseCommitIsInDoubtDoesNotComeBack() {
+        cluster = new VirtualCluster(3, FormatLevel.SIX);
+        sendTwoParts();
+
+        aFileThatWasWrittenAndReplacedDoesNotComeBack();
     }
 
     @Test

@@ -97,7 +97,7 @@ class PlantedJoinBugsTest {
                 "PartCompletion",
                 "earlier.choice().equals(choice)",
                 "false",
-                "PartLifeCycleTest#aFileThatWasWrittenAndReplacedDoesNotComeBack"),
+                "PartLifeCycleTest#aFileWhoseCommitIsInDoubtDoesNotComeBack"),
         THE_SWEEP_LEAVES_PARTS(
                 "PartSweep",
                 "key -> ended &&",
