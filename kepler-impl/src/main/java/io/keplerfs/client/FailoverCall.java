@@ -228,7 +228,21 @@ final class FailoverCall<T> {
                         || problem.lacksRoute()
                         || problem.wasDamaged()
                         || request.write().isEmpty());
-        moveOnOrThrow(refusal, true, anotherMaySucceed && request.canSendAgain());
+        moveOnOrThrow(withEarlierReason(refusal), true, anotherMaySucceed && request.canSendAgain());
+    }
+
+    /** A node does not run a command that another one has begun, and cannot tell why that one was unavailable. */
+    private KeplerException withEarlierReason(KeplerException refusal) {
+        KeplerException before = failure;
+        return refusal instanceof IndeterminateException doubt
+                        && before instanceof UnavailableException
+                        && isAnswer
+                        && !request.offersRetry()
+                ? new IndeterminateException(
+                        before.getMessage() + ". The next node has answered: " + doubt.getMessage(),
+                        doubt.version(),
+                        doubt)
+                : refusal;
     }
 
     /** Handles a broken connection. Returns if a gateway can be tried. */
