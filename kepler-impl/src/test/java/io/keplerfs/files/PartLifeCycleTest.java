@@ -1,6 +1,5 @@
 package io.keplerfs.files;
 
-import io.keplerfs.base.wire.FormatLevel;
 import static io.keplerfs.files.VirtualCluster.DAY;
 import static io.keplerfs.files.VirtualCluster.HOUR;
 import static io.keplerfs.files.VirtualCluster.content;
@@ -13,6 +12,7 @@ import io.keplerfs.PartChoice;
 import io.keplerfs.PartInfo;
 import io.keplerfs.PartUpload;
 import io.keplerfs.PutOptions;
+import io.keplerfs.base.wire.FormatLevel;
 import io.keplerfs.cluster.rpc.MessageKind;
 import io.keplerfs.files.lookup.Lister;
 import io.keplerfs.files.write.PartUploadRecords;
