@@ -71,6 +71,11 @@ ROWS = [
     row('s3-list', 'S3: ListObjectsV2', LIST, 'S3', 'MinIO', FEW, MANY),
     row('s3-multipart', 'S3: an upload in parts of 8 MiB', Calls('PUT_IN_PARTS', threads=1), 'S3', 'MinIO', of(12 * MB, goal=1), of(50 * MB, goal=1)),
 
+    *(row(f'cli-{verb}', f'Command line: `kepler {verb}`', FileCommands(), OWN, 'rclone', of(SMALL, goal=goal), of(100 * MB), figure=verb, unit='s')
+      for verb, goal in [('put', 0.3), ('get', None)]),
+    *(row(f'cli-{verb}', f'Command line: {title}', FolderCommands(), OWN, 'rclone', FEW._replace(goal=goal), MANY._replace(goal=goal),
+          figure=verb, unit='s') for verb, title, goal in [('ls', '`kepler ls`', 0.3), ('sync', '`kepler sync` without changes', 0.5)]),
+
     row('start', 'The start of a JVM and its node', Start(), OWN, 'PostgreSQL', FEW, of(SMALL, 24_000), unit='s'),
     *(row(f'first-{verb}', f'The {verb}s in the first ten seconds of a JVM', FirstSeconds(), OWN, 'PostgreSQL', of(SMALL, goal=goal), of(MEDIUM),
           figure=verb) for verb, goal in [('put', 0.38), ('get', 0.48)]),
