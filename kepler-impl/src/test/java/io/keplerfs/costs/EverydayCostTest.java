@@ -44,8 +44,8 @@ class EverydayCostTest {
             put of a new file                      |  1  2  3 |  1  2  4
             put over a file                        |  1  4  7 |  1  2  4
             put with a version id                  |  1  2  4 |  1  2  4
-            put if absent                          |  1  4  6 |  1  4  6
-            put if it matches                      |  1  4  6 |  1  4  6
+            put if absent                          |  1  2  4 |  1  2  4
+            put if it matches                      |  1  2  4 |  1  2  4
             put of a chunk                         |  1 10 12 |  1 10 13
             get                                    |  2  2  0 |  1  2  0
             find                                   |  1  2  0 |  1  2  0
@@ -66,12 +66,12 @@ class EverydayCostTest {
             Files.exists of a missing file         |  2  3  0 |  2  3  0
             Files.list                             |  2  3  0 |  2  3  0
             Files.copy, replacing, to a new name   |  5  9  4 |  5  9  4
-            the same from a stream                 | 12 24 15 | 10 20 15
+            the same from a stream                 | 12 23 15 | 10 20 15
             Files.move                             |  1 11 11 |  2 11 11
             Files.delete                           |  1  6  4 |  2  6  4
             Files.deleteIfExists                   |  1  6  4 |  2  7  4
             Files.deleteIfExists of a missing file |  5  8  0 |  3  4  0
-            20 sizes and writes of a channel       | 12 17  6 | 12 17  6
+            20 sizes and writes of a channel       | 12 15  4 | 12 15  4
             the same with APPEND                   | 13 19  9 | 13 19  9
             """;
 

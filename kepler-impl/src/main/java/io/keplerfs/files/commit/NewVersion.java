@@ -71,7 +71,17 @@ final class NewVersion implements HistoryEdit {
 
     @Override
     public boolean isLikelyToWrite() {
-        return condition.isNone() ? isDelete() || buckets.mayHaveLostSettings(key.bucket()) : isStepOfFileSystem();
+        return condition.isNone()
+                ? isDelete() || buckets.mayHaveLostSettings(key.bucket())
+                : isStepOfFileSystem() || usuallyHolds();
+    }
+
+    /** Callers compete for locks, which are empty, and for the end of a log. Without a ledger, a refused accept could leave the write in doubt. */
+    private boolean usuallyHolds() {
+        return request.origin() == FileChange.Origin.CALLER
+                && !request.terms().isStep()
+                && (isDelete() || manifest.sizeBytes() > 0)
+                && writer.committer.registers().hasLedgers();
     }
 
     /** A file system reads a key just before it deletes it or moves a file to it. So its condition nearly always holds. */
