@@ -348,9 +348,6 @@ class DamagedBodiesTest {
         };
         String key = newFile();
 
-        if (write == Write.PART_STREAM) {
-            assertThatThrownBy(() -> write.writer.write(remote, key)).isInstanceOf(UnavailableException.class);
-        }
         write.writer.write(remote, key);
 
         assertThat(state(key)).isEqualTo(expectedAfter(write));
