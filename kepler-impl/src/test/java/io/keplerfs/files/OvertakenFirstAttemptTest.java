@@ -6,17 +6,22 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.keplerfs.FileInfo;
 import io.keplerfs.PreconditionFailedException;
 import io.keplerfs.PutOptions;
+import io.keplerfs.base.async.AsyncAppends;
 import io.keplerfs.base.async.ClientRequest;
 import io.keplerfs.base.async.Patience;
 import io.keplerfs.base.wire.FormatLevel;
 import io.keplerfs.values.VersionId;
+import java.io.ByteArrayInputStream;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.BiFunction;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
-/** A proxy holds back a first attempt that tells its time of sending. The retry arrives before it, and tells no such time. */
+/** A proxy or a slow link holds a first attempt back, so that its retry arrives before it. */
 class OvertakenFirstAttemptTest {
     private static final String KEY = "order";
 
@@ -55,6 +60,35 @@ class OvertakenFirstAttemptTest {
 
         assertThat(cluster.await(cluster.node(2).bucket().findAsync(KEY))).isEmpty();
         assertThat(cluster.failureOf(first)).isInstanceOf(PreconditionFailedException.class);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"true, false", "false, false", "true, true", "false, true"})
+    void soDoesAnEmbeddedCall(boolean hasTime, boolean appends) {
+        cluster.put(1, KEY, new byte[1]);
+        VersionId id = hasTime ? VersionId.notBefore(cluster.millis(), 1) : VersionId.parse("e4".repeat(16));
+        BiFunction<Integer, PutOptions, CompletableFuture<FileInfo>> write = (node, options) -> appends
+                ? ((AsyncAppends) cluster.node(node).bucket())
+                        .appendAsync(KEY, new ByteArrayInputStream(new byte[2]), options, AsyncAppends.Guard.OPEN)
+                : cluster.putLater(node, KEY, new byte[2], options);
+        cluster.pass(Duration.ofSeconds(1));
+        cluster.network.slow(cluster.node(3).id(), 400);
+        CompletableFuture<FileInfo> first = write.apply(3, PutOptions.ifAbsent().withVersion(id));
+        cluster.pass(Duration.ofMillis(10));
+
+        assertThat(cluster.failureOf(write.apply(1, PutOptions.ifAbsent().retryOf(id))))
+                .isInstanceOf(PreconditionFailedException.class);
+        cluster.delete(1, KEY);
+        assertThat(first).isNotDone();
+        cluster.network.heal();
+        cluster.until(first::isDone);
+
+        assertThat(cluster.await(cluster.node(2).bucket().findAsync(KEY))).isEmpty();
+        assertThat(cluster.failureOf(first)).isInstanceOf(PreconditionFailedException.class);
+        cluster.pass(Duration.ofMillis(10));
+        assertThat(cluster.await(write.apply(2, PutOptions.ifAbsent().withVersion(id)))
+                        .version())
+                .isEqualTo(id);
     }
 
     @Test

@@ -2,6 +2,7 @@ package io.keplerfs.base.async;
 
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
+import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 
@@ -34,6 +35,11 @@ public interface Patience {
         return Long.MAX_VALUE;
     }
 
+    /** How long ago the caller began its call. It is zero for work that nobody else can repeat. */
+    default Duration age() {
+        return Duration.ZERO;
+    }
+
     /** The request of the caller, if it can arrive more than once. */
     default Optional<ClientRequest> request() {
         return Optional.empty();
@@ -59,6 +65,11 @@ public interface Patience {
             @Override
             public long nanosLeft() {
                 return caller.nanosLeft();
+            }
+
+            @Override
+            public Duration age() {
+                return caller.age();
             }
 
             @Override

@@ -134,7 +134,9 @@ final class LedgerEntries {
                 ledger = ledger.with(new Ledger.Entry(replaced, request.timeMillis(), Verdict.DONE));
             }
         }
-        return ledger.with(new Ledger.Entry(one.write(), requestOf(one).timeMillis(), kind, outcome));
+        WriteRequest own = requestOf(one);
+        long timeMillis = kind == Verdict.REFUSED ? own.refusedMillis(beganMillis) : own.timeMillis();
+        return ledger.with(new Ledger.Entry(one.write(), timeMillis, kind, outcome));
     }
 
     /**

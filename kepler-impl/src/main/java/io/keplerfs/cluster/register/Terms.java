@@ -74,7 +74,9 @@ public record Terms(
     /** The write as the ledger judges it. */
     public WriteRequest requestOf(VersionId write, long nowMillis) {
         WriteRequest asked = request.or(() -> clientOf(write).map(client -> WriteRequest.of(client, write, nowMillis)))
-                .orElseGet(() -> isRetry ? WriteRequest.retry(write, nowMillis) : WriteRequest.first(write, nowMillis));
+                .orElseGet(() -> isRetry
+                        ? WriteRequest.retry(write, nowMillis)
+                        : WriteRequest.first(write, nowMillis - patience.age().toMillis(), nowMillis));
         return isRetry ? asked.again() : asked;
     }
 

@@ -170,6 +170,11 @@ public final class CallContext implements Patience {
     }
 
     @Override
+    public Duration age() {
+        return deadline.age();
+    }
+
+    @Override
     public long nanosLeft() {
         return client.nanosLeft();
     }

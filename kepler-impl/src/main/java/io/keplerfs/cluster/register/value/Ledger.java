@@ -134,7 +134,7 @@ public record Ledger(List<Entry> entries, long slotHorizonMillis, long otherHori
 
     /** The verdict about the request that has left this entry in another ledger. */
     public Verdict judge(Entry other) {
-        return judge(new WriteRequest(other.id, other.timeMillis, other.timeMillis, 0, false));
+        return judge(new WriteRequest(other.id, other.timeMillis, other.timeMillis, 0, false, false));
     }
 
     private boolean mayHaveDropped(VersionId id, long notBeforeMillis) {
