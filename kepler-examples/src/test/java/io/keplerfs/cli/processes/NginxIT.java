@@ -140,7 +140,7 @@ class NginxIT {
             assertThat(browser.evaluate(
                                     "fetch('/v1/session', {headers: {'X-Kepler-Page': 'none'}}).then(answer => answer.text())")
                             .getAsString())
-                    .isEqualTo("{\"auth\":\"keys\"}\n");
+                    .matches("\\{\"auth\":\"keys\",\"cluster\":\"[0-9a-f]{64}\"}\n");
         }
     }
 
