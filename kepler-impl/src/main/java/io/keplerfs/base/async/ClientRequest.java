@@ -20,6 +20,12 @@ public record ClientRequest(
     /** A client may repeat a request for so long. A request that tells no time counts as this old. */
     public static final Duration REPEATED_WITHIN = Duration.ofDays(1);
 
+    /**
+     * The retry of an AWS SDK does not tell when its call began, and counts as this old. With default settings, the pauses and the
+     * timeouts of all attempts add up to a few minutes. A longer time would refuse the retries for files that are written less often.
+     */
+    public static final Duration SDK_RETRIES_WITHIN = Duration.ofMinutes(15);
+
     public ClientRequest(Optional<VersionId> id, boolean isRetry, OptionalLong sentAtMillis) {
         this(id, isRetry, sentAtMillis, false, false);
     }
@@ -27,6 +33,11 @@ public record ClientRequest(
     /** An attempt of a call whose attempts all have different ids. A retry takes the id of the one that has run. */
     public static ClientRequest ofAttempt(VersionId attempt, boolean isRetry) {
         return new ClientRequest(Optional.of(attempt), isRetry, OptionalLong.empty(), false, !isRetry);
+    }
+
+    /** An attempt that follows others, whose ids are unknown. It does not run on a file that may have dropped the outcome of one. */
+    public static ClientRequest ofLaterAttempt(Optional<VersionId> attempt, long nowMillis) {
+        return new ClientRequest(attempt, false, OptionalLong.of(nowMillis - SDK_RETRIES_WITHIN.toMillis()));
     }
 
     public ClientRequest asStep() {

@@ -5,6 +5,7 @@ import static java.util.concurrent.CompletableFuture.completedFuture;
 import static java.util.concurrent.CompletableFuture.failedFuture;
 
 import com.google.common.hash.Hashing;
+import io.keplerfs.Bucket;
 import io.keplerfs.IndeterminateException;
 import io.keplerfs.KeplerCluster;
 import io.keplerfs.PutOptions;
@@ -25,7 +26,7 @@ import java.util.stream.Stream;
 
 /**
  * One write of a call that an SDK may repeat. Its attempts get {@link InvocationIds}. If the file keeps the outcome of one, the others are
- * indeterminate, and are then repeated under the id of that one.
+ * indeterminate, and are then repeated under the id of that one. If the file may have dropped that outcome, a retry stays indeterminate.
  *
  * @param key empty for a change of the bucket itself
  * @param step tells the writes of one request apart, if it has several for this key
@@ -54,6 +55,29 @@ public record Invocation(Call call, String key, String step) {
     /** Whether an earlier attempt of this request may have run. */
     public static boolean mayBeRetry(S3Request request) {
         return request.hasHeader(ID) && !request.header(ATTEMPT).orElse("").matches("(.*\\W)?attempt=1(\\D.*)?");
+    }
+
+    /** Empty unless the client says that the request is a retry. Older clients name their calls, but number no attempts. */
+    private static Optional<ClientRequest> laterAttempt(Call call, Optional<VersionId> id) {
+        return mayBeRetry(call.request()) && call.request().hasHeader(ATTEMPT)
+                ? Optional.of(ClientRequest.ofLaterAttempt(id, call.context().clusterMillis()))
+                : Optional.empty();
+    }
+
+    /**
+     * The bucket for a write of this call.
+     *
+     * @param id that of the write, or empty for the writes of a batch
+     */
+    public static Bucket bucketFor(Call call, Optional<VersionId> id) {
+        return laterAttempt(call, id)
+                .map(request -> clusterFor(call, request))
+                .orElseGet(call::cluster)
+                .bucket(call.request().bucket());
+    }
+
+    private static KeplerCluster clusterFor(Call call, ClientRequest request) {
+        return call.exchange().patience().withRequest(Optional.of(request)).bind(call.cluster());
     }
 
     /** Empty if the client has not named its call. */
@@ -101,11 +125,9 @@ public record Invocation(Call call, String key, String step) {
         if (attempt == null) {
             return change.apply(call.cluster());
         }
-        Function<ClientRequest, CompletableFuture<T>> send = request -> change.apply(call.exchange()
-                .patience()
-                .withRequest(Optional.of(kind.apply(request)))
-                .bind(call.cluster()));
-        return send.apply(ClientRequest.ofAttempt(attempt, false))
+        Function<ClientRequest, CompletableFuture<T>> send =
+                request -> change.apply(clusterFor(call, kind.apply(request)));
+        return send.apply(laterAttempt(call, Optional.of(attempt)).orElse(ClientRequest.ofAttempt(attempt, false)))
                 .exceptionallyCompose(Futures.recover(
                         IndeterminateException.class,
                         doubt -> earlier(attempt)

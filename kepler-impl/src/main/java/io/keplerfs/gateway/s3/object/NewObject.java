@@ -71,7 +71,8 @@ public record NewObject(String contentType, Map<String, String> metadata, Notes 
         return RepeatedWrite.put(
                         invocation,
                         invocation.named(addTo(conditions).withNotes(notesWith(hashes))),
-                        options -> call.bucket().putAsync(call.request().key(), stored, options))
+                        options -> Invocation.bucketFor(call, options.version())
+                                .putAsync(call.request().key(), stored, options))
                 .exceptionallyCompose(explain(call));
     }
 
@@ -80,7 +81,7 @@ public record NewObject(String contentType, Map<String, String> metadata, Notes 
             Call call, PutOptions conditions, InputStream content, Supplier<ContentHashes> hashes) {
         return Invocation.of(call, PUT)
                 .namedOrRetried(addTo(conditions).withNotesAtEnd(() -> notesWith(hashes.get())))
-                .thenCompose(options -> call.bucket()
+                .thenCompose(options -> Invocation.bucketFor(call, options.version())
                         .putAsync(call.request().key(), encryption.encrypt(content, Encryption.WHOLE), options))
                 .exceptionallyCompose(explain(call));
     }

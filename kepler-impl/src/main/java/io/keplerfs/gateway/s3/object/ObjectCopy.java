@@ -168,7 +168,8 @@ public final class ObjectCopy {
                         invocation.named(target.withNotes(notes)
                                 .withEncryption(encryption)
                                 .addTo(conditions)),
-                        options -> call.bucket().joinAsync(request.key(), List.of(Piece.of(source.info())), options))
+                        options -> Invocation.bucketFor(call, options.version())
+                                .joinAsync(request.key(), List.of(Piece.of(source.info())), options))
                 .exceptionallyCompose(Writes.explainCondition(call));
     }
 

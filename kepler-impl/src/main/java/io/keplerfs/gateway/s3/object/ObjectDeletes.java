@@ -84,12 +84,19 @@ public final class ObjectDeletes {
     public static void deleteOne(Call call) {
         Target target = Target.of(call.request());
         Deletion deletion = deletionOf(call, target);
-        call.then(finish(call, target, deletion, deletion.sendTo(call.bucket())), marker -> {
-            Reply reply = Replies.noContent();
-            marker.ifPresent(id -> reply.headers().set(ObjectName.DELETE_MARKER, "true"));
-            marker.or(target::versionId).ifPresent(id -> reply.headers().set(BucketVersioning.ID_HEADER, id));
-            call.answer(reply);
-        });
+        call.then(
+                finish(
+                        call,
+                        target,
+                        deletion,
+                        deletion.sendTo(
+                                Invocation.bucketFor(call, deletion.options().version()))),
+                marker -> {
+                    Reply reply = Replies.noContent();
+                    marker.ifPresent(id -> reply.headers().set(ObjectName.DELETE_MARKER, "true"));
+                    marker.or(target::versionId).ifPresent(id -> reply.headers().set(BucketVersioning.ID_HEADER, id));
+                    call.answer(reply);
+                });
     }
 
     public static void deleteMany(Call call) {
@@ -151,7 +158,7 @@ public final class ObjectDeletes {
                     })
                     .handle((marker, failure) -> result(call, target, marker, failure)));
         }
-        call.onEventLoop(call.bucket().deleteBatchAsync(allowed))
+        call.onEventLoop(Invocation.bucketFor(call, Optional.empty()).deleteBatchAsync(allowed))
                 .thenApply(sent::complete)
                 .exceptionally(sent::completeExceptionally);
         return CompletableFuture.allOf(results.toArray(CompletableFuture<?>[]::new))
@@ -199,7 +206,8 @@ public final class ObjectDeletes {
                         target.in(call),
                         deletion.options(),
                         attempt -> (attempt.isRetry()
-                                        ? deletion.withOptions(attempt).sendTo(call.bucket())
+                                        ? deletion.withOptions(attempt)
+                                                .sendTo(Invocation.bucketFor(call, attempt.version()))
                                         : first)
                                 .thenCompose(result -> result.failure()
                                         .map(CompletableFuture::<DeleteResult>failedFuture)

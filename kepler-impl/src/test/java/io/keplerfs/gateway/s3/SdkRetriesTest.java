@@ -1,0 +1,104 @@
+package io.keplerfs.gateway.s3;
+
+import static io.keplerfs.gateway.s3.S3Cluster.ANN;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.keplerfs.cluster.register.value.Ledger;
+import java.util.UUID;
+import org.jspecify.annotations.NullMarked;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.parallel.Execution;
+import org.junit.jupiter.api.parallel.ExecutionMode;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+
+/** Sends the attempts of a call with the headers of an AWS SDK. The gateway repeats a write in doubt for ten seconds. */
+@NullMarked
+@Tag("long")
+@Execution(ExecutionMode.CONCURRENT)
+class SdkRetriesTest {
+    enum Change {
+        PUT,
+        STREAMED_PUT,
+        COPY,
+        DELETE,
+        BATCH_DELETE,
+        TAGS
+    }
+
+    private final String bucket = ANN.newBucket();
+    private final String file = bucket + "/file";
+    private final UUID call = UUID.randomUUID();
+
+    private static S3Answer send(S3Client.Request request, UUID call, int attempt) {
+        return request.header("amz-sdk-invocation-id", call.toString())
+                .header("amz-sdk-request", "attempt=" + attempt + "; max=4")
+                .send();
+    }
+
+    private S3Answer send(Change change, int attempt) {
+        S3Client.Request request = switch (change) {
+            case PUT -> ANN.put(file).body("first");
+            case STREAMED_PUT -> ANN.put(file).body(new byte[3 << 20]);
+            case COPY -> ANN.put(file).header("x-amz-copy-source", bucket + "/source");
+            case DELETE -> ANN.delete(file);
+            case BATCH_DELETE -> ANN.post(bucket + "?delete").body("<Delete><Object><Key>file</Key></Object></Delete>");
+            case TAGS ->
+                ANN.put(file + "?tagging")
+                        .body("<Tagging><TagSet><Tag><Key>a</Key><Value>b</Value></Tag></TagSet></Tagging>");
+        };
+        return send(request, call, attempt);
+    }
+
+    private void putLater(int calls) {
+        ANN.put(bucket + "/source").body("source").send().isOk();
+        for (int count = 0; count < calls; count++) {
+            send(ANN.put(file).body("later"), UUID.randomUUID(), 1).isOk();
+        }
+    }
+
+    private boolean isUnchanged() {
+        return ANN.get(file).send().text().equals("later")
+                && !ANN.get(file + "?tagging").send().text().contains("<Key>");
+    }
+
+    private static void assertDone(S3Answer answer) {
+        assertThat(answer.status()).as("%s", answer).isBetween(200, 204);
+        assertThat(answer.text()).doesNotContain("<Error>");
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void aRetryRunsOnAQuietFileIfNoAttemptHas(Change change) {
+        putLater(3);
+
+        assertDone(send(change, 2));
+
+        assertThat(isUnchanged()).isFalse();
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void aRetryGetsTheFirstOutcomeOnABusyFile(Change change) {
+        putLater(Ledger.MOST_ENTRIES + 1);
+        assertDone(send(change, 1));
+        putLater(3);
+
+        assertDone(send(change, 2));
+
+        assertThat(isUnchanged()).isTrue();
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void aRetryFailsIfItsOutcomeIsDropped(Change change) {
+        putLater(1);
+        assertDone(send(change, 1));
+        putLater(2 * Ledger.MOST_ENTRIES);
+
+        S3Answer retry = send(change, 2);
+
+        assertThat(isUnchanged()).isTrue();
+        assertThat(retry.text()).contains("<Code>InternalError</Code>");
+    }
+}
