@@ -54,12 +54,12 @@ final class LedgerEntries {
 
     /** Whether a request is so old that it may be from before such a merge. It then needs the promises of a majority. */
     boolean hasOldRequest() {
-        return task.any(one -> isFromBefore(requestOf(one), beganMillis - WriteRequest.NEW.toMillis()));
+        return task.any(one -> isFromBefore(requestOf(one), beganMillis - WriteRequest.NEW.toMillis(), beganMillis));
     }
 
     /** A request without a time would be unknown for a day after each merge, and on every node that joins after a forced view. */
-    private boolean isFromBefore(WriteRequest request, long millis) {
-        return request.isRepeatable() && request.tellsItsAge(beganMillis) && request.notBeforeMillis() < millis;
+    private static boolean isFromBefore(WriteRequest request, long millis, long nowMillis) {
+        return request.isRepeatable() && request.tellsItsAge(nowMillis) && request.notBeforeMillis() < millis;
     }
 
     /** Whether only this proposer can have sent the writes. */
@@ -79,20 +79,44 @@ final class LedgerEntries {
         if (one.write().equals(VersionId.NONE)) {
             return Verdict.NEW;
         }
-        if (requestOf(one).isOnlyCopy() && !attempts.isSent) {
-            // Nothing that the ledger has dropped can be this write, however long ago its id was made.
-            requests.put(one.write(), requestOf(one).after(current.ledger().horizonFor(one.write())));
+        if (!attempts.isSent) {
+            requests.put(one.write(), unsent(requestOf(one), current));
         }
-        WriteRequest request = requestOf(one);
+        return judge(
+                requestOf(one),
+                current,
+                attempts.isNeverChosen,
+                Math.max(historyBeganMillis, mergedMillis),
+                beganMillis);
+    }
+
+    /** The verdict that a commit of this request would reach on this value, before it has sent anything. */
+    static Verdict judgeUnsent(WriteRequest request, RegisterValue current, OwnerLookup owners, long nowMillis) {
+        long missedBeforeMillis = Math.max(owners.historyBeganMillis(), owners.mergedMillis());
+        return judge(unsent(request, current), current, false, missedBeforeMillis, nowMillis);
+    }
+
+    /** Nothing that the ledger has dropped can be the only copy of a write, however long ago its id was made. */
+    private static WriteRequest unsent(WriteRequest request, RegisterValue current) {
+        return request.isOnlyCopy() ? request.after(current.ledger().horizonFor(request.id())) : request;
+    }
+
+    /** @param missedBeforeMillis the ledger may lack the requests from before this time, because of a merge or a forced view */
+    private static Verdict judge(
+            WriteRequest request,
+            RegisterValue current,
+            boolean isNeverChosen,
+            long missedBeforeMillis,
+            long nowMillis) {
         Verdict verdict = current.ledger().judge(request);
         if (verdict == Verdict.DONE || verdict == Verdict.REFUSED) {
             return verdict;
-        } else if (current.names(one.write())) {
+        } else if (current.names(request.id())) {
             return Verdict.DONE;
         } else if (verdict == Verdict.HIDDEN) {
-            return attempts.isNeverChosen ? Verdict.NEW : Verdict.UNKNOWN;
+            return isNeverChosen ? Verdict.NEW : Verdict.UNKNOWN;
         }
-        return isFromBefore(request, Math.max(historyBeganMillis, mergedMillis)) ? Verdict.UNKNOWN : verdict;
+        return isFromBefore(request, missedBeforeMillis, nowMillis) ? Verdict.UNKNOWN : verdict;
     }
 
     /** The ledger of the value that this write makes of the base. */

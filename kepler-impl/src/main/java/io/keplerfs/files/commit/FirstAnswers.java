@@ -40,11 +40,7 @@ import java.util.function.Function;
 public record FirstAnswers(HistoryWriter history, CurrentVersionReader versions) {
     /** Whether a value that was just read has the answer to this request. */
     public boolean isAnsweredIn(RegisterValue current, VersionId write, Terms terms) {
-        if (current.names(write)) {
-            return true;
-        }
-        Ledger.Verdict verdict = current.ledger()
-                .judge(terms.requestOf(write, history.loop.time().millis()));
+        Ledger.Verdict verdict = versions.registers().judge(current, write, terms);
         return verdict == Ledger.Verdict.DONE || verdict == Ledger.Verdict.REFUSED;
     }
 
@@ -101,9 +97,7 @@ public record FirstAnswers(HistoryWriter history, CurrentVersionReader versions)
         return !isKept(write, terms)
                 ? completedFuture(Ledger.Verdict.NEW)
                 : versions.summary(key, Consistency.QUORUM, terms.timeout())
-                        .thenApply(current -> current.ledger()
-                                .judge(terms.requestOf(
-                                        write, history.loop.time().millis())));
+                        .thenApply(current -> versions.registers().judge(current, write, terms));
     }
 
     private CompletableFuture<ChangeResult.Done> ask(
