@@ -5,7 +5,7 @@ import java.util.UUID;
 
 /**
  * Orders the attempts to change a register. The higher one wins. Each is unique, because a node never creates the same one
- * twice.
+ * twice. A ballot tells no date and no age, because it can be a minute ahead after a crash.
  *
  * @param time hybrid logical clock: milliseconds since 1970 in the upper 48 bits, a counter in the lower 16
  * @param node the node that created it
@@ -17,11 +17,6 @@ public record Ballot(long time, NodeId node) implements Comparable<Ballot> {
     /** True for {@link #ZERO}. */
     public boolean isZero() {
         return equals(ZERO);
-    }
-
-    /** The clock's part in milliseconds since 1970. */
-    public long millis() {
-        return time >>> 16;
     }
 
     @Override

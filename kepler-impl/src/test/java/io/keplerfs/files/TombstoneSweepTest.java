@@ -3,6 +3,7 @@ package io.keplerfs.files;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.keplerfs.cluster.register.TombstoneRemovalRpc;
+import io.keplerfs.cluster.register.value.HybridClock;
 import io.keplerfs.cluster.register.value.RegisterValue;
 import io.keplerfs.cluster.repair.space.TombstoneSweep;
 import io.keplerfs.cluster.rpc.MessageKind;
@@ -63,7 +64,8 @@ class TombstoneSweepTest {
                         owner,
                         tables -> IntStream.range(0, TOMBSTONES).forEach(i -> {
                             tables.putRegister(row(key(i), false));
-                            tables.restamp(key(i), StampedRegister.stampAt(ballot.millis()));
+                            tables.restamp(
+                                    key(i), StampedRegister.stampAt(HybridClock.upperBoundMillis(ballot.time())));
                         })));
         List<CompletableFuture<Long>> scans = cluster.nodes.stream()
                 .filter(VirtualCluster.Node::isUp)

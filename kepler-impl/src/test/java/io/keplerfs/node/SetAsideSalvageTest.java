@@ -18,6 +18,7 @@ import io.keplerfs.admin.Salvage;
 import io.keplerfs.backend.disk.DiskStore;
 import io.keplerfs.backend.disk.directory.DiskOptions;
 import io.keplerfs.cluster.register.OwnerLookup;
+import io.keplerfs.cluster.register.value.HybridClock;
 import io.keplerfs.cluster.register.value.RegisterValue;
 import io.keplerfs.files.format.Manifest;
 import io.keplerfs.files.format.WriteTime;
@@ -307,7 +308,7 @@ class SetAsideSalvageTest {
             node.cluster().createBucket("files").put("lost", LARGE);
         }
         RegisterRow good = inUse("lost");
-        long millis = good.accepted().millis();
+        long millis = HybridClock.upperBoundMillis(good.accepted().time());
         VersionId id = VersionId.notBefore(millis, 1);
         byte[] standIn =
                 Manifest.standIn(id, new WriteTime(millis, millis, false)).toBytes();

@@ -46,6 +46,10 @@ class HybridClockTest {
         loop.runUntil(() -> false, time);
     }
 
+    private static long millisOf(Ballot ballot) {
+        return HybridClock.upperBoundMillis(ballot.time());
+    }
+
     @Test
     void ballotsRiseWithTheTime() {
         HybridClock clock = open(0);
@@ -56,7 +60,7 @@ class HybridClockTest {
 
         assertThat(second).isGreaterThan(first);
         assertThat(first.node()).isEqualTo(NODE);
-        assertThat(third.millis() - first.millis()).isEqualTo(100);
+        assertThat(millisOf(third) - millisOf(first)).isEqualTo(100);
     }
 
     @Test
@@ -75,7 +79,7 @@ class HybridClockTest {
             crash();
         }
 
-        long ahead = open(0).next().orElseThrow().millis() - process.wallMillis();
+        long ahead = millisOf(open(0).next().orElseThrow()) - process.wallMillis();
         assertThat(Duration.ofMillis(ahead)).isLessThan(Duration.ofMinutes(4));
     }
 
@@ -88,7 +92,8 @@ class HybridClockTest {
 
         assertThat(clock.next()).isEmpty();
         crash();
-        assertThat(open(0).next().orElseThrow().millis() - process.wallMillis()).isLessThan(10);
+        assertThat(millisOf(open(0).next().orElseThrow()) - process.wallMillis())
+                .isLessThan(10);
     }
 
     @Test
@@ -96,7 +101,7 @@ class HybridClockTest {
         HybridClock clock = open(0);
         pass(Duration.ofHours(2));
 
-        assertThat(clock.next().orElseThrow().millis()).isEqualTo(process.wallMillis());
+        assertThat(millisOf(clock.next().orElseThrow())).isEqualTo(process.wallMillis());
     }
 
     @Test
@@ -121,7 +126,7 @@ class HybridClockTest {
             pass(Duration.ofSeconds(1));
         }
 
-        assertThat(clock.next().orElseThrow().millis() - first.millis()).isEqualTo(2_000);
+        assertThat(millisOf(clock.next().orElseThrow()) - millisOf(first)).isEqualTo(2_000);
     }
 
     @Test
@@ -132,7 +137,7 @@ class HybridClockTest {
             open(Duration.ofDays(3_650).toMillis());
         }
 
-        assertThat(Duration.ofMillis(process.time().millis() - first.millis())).isLessThan(Duration.ofHours(7));
+        assertThat(Duration.ofMillis(process.time().millis() - millisOf(first))).isLessThan(Duration.ofHours(7));
     }
 
     /** Otherwise a client that knows the time from before makes ids that look old, and its next fast write loses. */
@@ -175,7 +180,7 @@ class HybridClockTest {
         CompletableFuture<Ballot> ballot = clock.nextReserved();
         loop.runUntil(ballot::isDone, Duration.ofSeconds(1));
 
-        assertThat(ballot.join().millis() - SimLoop.EPOCH_MILLIS).isLessThan(1_000);
+        assertThat(millisOf(ballot.join()) - SimLoop.EPOCH_MILLIS).isLessThan(1_000);
     }
 
     @Test

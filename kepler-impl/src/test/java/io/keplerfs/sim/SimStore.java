@@ -3,6 +3,7 @@ package io.keplerfs.sim;
 import com.google.common.reflect.Reflection;
 import io.keplerfs.backend.memory.DiskTables;
 import io.keplerfs.backend.memory.DiskTables.Changes;
+import io.keplerfs.cluster.register.value.HybridClock;
 import io.keplerfs.spi.Ballot;
 import io.keplerfs.spi.RegisterKey;
 import io.keplerfs.spi.RegisterRow;
@@ -296,7 +297,9 @@ public final class SimStore implements Store {
     public CompletableFuture<Boolean> restoreDamaged(RegisterKey key, Ballot accepted, byte[] value) {
         return commit(tables -> {
             RegisterRow row = tables.register(key);
-            boolean fits = isDamaged(row) && row.accepted().equals(accepted) && accepted.millis() % 2 == 0;
+            boolean fits = isDamaged(row)
+                    && row.accepted().equals(accepted)
+                    && HybridClock.upperBoundMillis(accepted.time()) % 2 == 0;
             if (fits) {
                 tables.putRegister(new RegisterRow(key, row.promised(), accepted, value, row.memory()));
             }

@@ -1,5 +1,6 @@
 package io.keplerfs.cluster.register;
 
+import io.keplerfs.cluster.register.value.HybridClock;
 import io.keplerfs.cluster.register.value.RegisterValue;
 import io.keplerfs.cluster.register.value.WriteHistory;
 import io.keplerfs.spi.Ballot;
@@ -56,7 +57,8 @@ final class BallotFloor {
     static long horizonMillis(Store.Snapshot tables, RegisterKey register) {
         RegisterRow floor = tables.register(keyOf(register));
         return Math.max(
-                floor.promised().millis(), WriteHistory.decode(floor.memory()).hiddenUpToMillis());
+                HybridClock.upperBoundMillis(floor.promised().time()),
+                WriteHistory.decode(floor.memory()).hiddenUpToMillis());
     }
 
     private static void raiseHorizon(Store.Transaction tables, RegisterRow removed) {

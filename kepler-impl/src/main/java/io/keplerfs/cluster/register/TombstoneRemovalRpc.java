@@ -6,6 +6,7 @@ import io.keplerfs.base.async.Loop;
 import io.keplerfs.base.wire.MalformedMessageException;
 import io.keplerfs.base.wire.WireReader;
 import io.keplerfs.base.wire.WireWriter;
+import io.keplerfs.cluster.register.value.HybridClock;
 import io.keplerfs.cluster.register.value.WriteHistory;
 import io.keplerfs.cluster.rpc.MessageKind;
 import io.keplerfs.cluster.rpc.Rpc;
@@ -96,7 +97,7 @@ public record TombstoneRemovalRpc(
                 && !BallotFloor.isFloor(row.key())
                 && !row.key().bucket().equals(OwnerLookup.VIEW_BUCKET)
                 && isUnfenced(row)
-                && Math.max(row.promised().millis(), row.accepted().millis()) <= untilMillis;
+                && HybridClock.upperBoundMillis(row.promised(), row.accepted()) <= untilMillis;
     }
 
     /**

@@ -3,6 +3,7 @@ package io.keplerfs.files.fast;
 import io.keplerfs.base.async.Loop;
 import io.keplerfs.cluster.register.Acceptor;
 import io.keplerfs.cluster.register.Registers;
+import io.keplerfs.cluster.register.value.HybridClock;
 import io.keplerfs.cluster.register.value.RegisterValue;
 import io.keplerfs.files.format.Manifest;
 import io.keplerfs.files.lookup.CurrentVersionReader;
@@ -43,8 +44,8 @@ record FastWriteAncestors(Loop loop, SeenVersions seen) {
     }
 
     /**
-     * If the request comes late, this node can know versions that are newer. The clocks of nodes differ a little. After a crash
-     * the ballots of versions are ahead of the time, so they tell nothing about a write that was taken just now.
+     * If the request comes late, this node can know versions that are newer. The clocks of nodes differ a little. A write that was
+     * taken just now follows all versions, also those whose ballots stand in for their times.
      */
     private long latestKnown(RegisterValue written, boolean isRetry) {
         long latest = Manifest.writtenOf(written).clusterMillis() + (isRetry ? 0 : Registers.NEW.toMillis() / 2);
@@ -64,8 +65,12 @@ record FastWriteAncestors(Loop loop, SeenVersions seen) {
             versions.addAll(RegisterValue.decode(pending.value()).ancestors());
             versions.addAll(shown.ancestors());
         });
-        seen.of(key).ifPresent(versions::add);
-        versions.removeIf(version -> version.millis() > latestMillis);
+        if (shown.writtenMillis() > latestMillis) {
+            // The versions before it have no time. One that is left out by mistake costs only a conflict.
+            versions.removeIf(version ->
+                    version.id().equals(shown.id()) || HybridClock.upperBoundMillis(version.time()) > latestMillis);
+        }
+        seen.of(key, latestMillis).ifPresent(versions::add);
         List<RegisterValue.PastWrite> known = new ArrayList<>(versions);
         while (known.size() > RegisterValue.MAX_ANCESTORS) {
             // The last version came from the owners. The others were written here since.

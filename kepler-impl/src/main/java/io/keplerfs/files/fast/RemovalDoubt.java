@@ -38,10 +38,12 @@ record RemovalDoubt(
         if (hold.mode() == Hold.Mode.COMPLIANCE && hold.until().toEpochMilli() > date.millis()) {
             return false;
         }
-        long earliestDelivery = HybridClock.stamp(
-                mergedMillis.orElse(Manifest.writtenOf(written).clusterMillis()));
+        long earliestMillis = mergedMillis.orElse(Manifest.writtenOf(written).clusterMillis());
+        // Only the last write has a time. The ballots of the others may be ahead, which can only add to the doubt.
+        long earliestDelivery = HybridClock.stamp(earliestMillis);
         return mayHideDelete
-                || (HistoryFormat.intactSince(current) >= earliestDelivery
+                || (current.writtenMillis() >= earliestMillis
+                        && HistoryFormat.intactSince(current) >= earliestDelivery
                         && !hasOnlyAncestorsSince(earliestDelivery, current));
     }
 

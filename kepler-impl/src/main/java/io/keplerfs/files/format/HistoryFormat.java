@@ -5,6 +5,7 @@ import io.keplerfs.Notes;
 import io.keplerfs.base.wire.MalformedMessageException;
 import io.keplerfs.base.wire.WireReader;
 import io.keplerfs.base.wire.WireWriter;
+import io.keplerfs.cluster.register.value.HybridClock;
 import io.keplerfs.cluster.register.value.RegisterValue;
 import io.keplerfs.cluster.register.value.Summary;
 import io.keplerfs.cluster.replication.ChunkRef;
@@ -13,6 +14,7 @@ import java.nio.ByteBuffer;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.stream.IntStream;
 
@@ -37,9 +39,9 @@ import java.util.stream.IntStream;
  * <p>A single version that needs none of this is written as earlier releases wrote it: {@link Summary} of (u8 format = 2 | summary) |
  * content.
  *
- * <p>A delete marker has no content. No version that was committed after {@code intact since} has been removed, and the
- * first version has been the newest since {@code newest since}. Both are times of register values. Format 4 is written
- * by a change that adds no version.
+ * <p>A delete marker has no content. No version that was committed after {@code intact since} has been removed. That is
+ * a ballot time. The first version has been the newest since {@code newest since}, which is the {@linkplain HybridClock#stamp stamp} of a
+ * {@link RegisterValue#writtenMillis}. Earlier releases stored a ballot time there. Format 4 is written by a change that adds no version.
  */
 public final class HistoryFormat {
     private static final int FORMAT = 3;
@@ -62,6 +64,16 @@ public final class HistoryFormat {
     public record Listed(StoredVersion newest, boolean hasOlder, long intactSince, OptionalLong newestSince) {}
 
     /**
+     * @param millis the time of the cluster at which a version has become the newest
+     * @param isEdited whether a later write has changed the key, and added no version
+     */
+    public record NewestSince(long millis, boolean isEdited) {
+        private static NewestSince beforeEdit(long stamp) {
+            return new NewestSince(HybridClock.upperBoundMillis(stamp), true);
+        }
+    }
+
+    /**
      * @param write id of the write that stores the payload
      * @param intactSince see {@link #intactSince}
      */
@@ -76,7 +88,7 @@ public final class HistoryFormat {
             return toBytes(history, write, intactSince);
         }
         boolean stays = !current.absent() && listed(current).newest().id().equals(newest);
-        long since = stays ? newestSince(current).orElse(current.time()) : 0;
+        long since = stays ? HybridClock.stamp(newestSinceMillis(current)) : 0;
         return toBytes(history, write, intactSince, OptionalLong.of(since));
     }
 
@@ -158,29 +170,32 @@ public final class HistoryFormat {
         return listed.hasOlder() || listed.newest().versioned() ? listed.intactSince() : value.time();
     }
 
-    /**
-     * The {@linkplain RegisterValue#time time} of the write since which the newest version or the tombstone has been the newest. Empty
-     * if edits below format level 3 have hidden it.
-     */
-    public static OptionalLong newestSince(RegisterValue value) {
+    /** Since when the newest version or the tombstone has been the newest. Empty if edits below format level 3 have hidden that. */
+    public static Optional<NewestSince> newestSince(RegisterValue value) {
+        Optional<NewestSince> thisWrite = Optional.of(new NewestSince(value.writtenMillis(), false));
         if (value.absent()) {
-            return OptionalLong.of(value.time());
+            return thisWrite;
         }
         Listed listed = listed(value);
         StoredVersion newest = listed.newest();
         if (newest.id().equals(value.id())) {
-            return OptionalLong.of(value.time());
+            return thisWrite;
         } else if (listed.newestSince().isPresent()) {
             long stored = listed.newestSince().getAsLong();
-            return OptionalLong.of(stored == 0 ? value.time() : stored);
+            return stored == 0 ? thisWrite : Optional.of(NewestSince.beforeEdit(stored));
         }
         // The ancestors of a fast write may be those of another cluster.
         return value.ancestors().stream()
                 .limit(1)
                 .filter(before -> before.id().equals(newest.id())
                         && !newest.manifest().written().fast())
-                .mapToLong(RegisterValue.PastWrite::time)
+                .map(before -> NewestSince.beforeEdit(before.time()))
                 .findFirst();
+    }
+
+    /** The time of {@link #newestSince}, or else that of the last write. */
+    public static long newestSinceMillis(RegisterValue value) {
+        return newestSince(value).map(NewestSince::millis).orElse(value.writtenMillis());
     }
 
     private static Listed readSummary(WireReader in, int format, RegisterValue value) {

@@ -16,16 +16,22 @@ public final class SeenVersions {
     /** About 2 MB. */
     private static final int CAPACITY = 10_000;
 
-    private final Cache<RegisterKey, PastWrite> latest =
+    /** @param writtenMillis see {@link RegisterValue#writtenMillis} */
+    private record Seen(PastWrite write, long writtenMillis) {}
+
+    private final Cache<RegisterKey, Seen> latest =
             CacheBuilder.newBuilder().maximumSize(CAPACITY).build();
 
     public void note(RegisterKey key, RegisterValue value) {
         if (!value.isNone()) {
-            latest.put(key, value.asPastWrite());
+            latest.put(key, new Seen(value.asPastWrite(), value.writtenMillis()));
         }
     }
 
-    public Optional<PastWrite> of(RegisterKey key) {
-        return Optional.ofNullable(latest.getIfPresent(key));
+    /** Empty also if the version was written after this time of the cluster. */
+    public Optional<PastWrite> of(RegisterKey key, long latestMillis) {
+        return Optional.ofNullable(latest.getIfPresent(key))
+                .filter(seen -> seen.writtenMillis <= latestMillis)
+                .map(Seen::write);
     }
 }

@@ -267,7 +267,7 @@ public final class VersionLister {
                 : completedFuture(new History(List.of(listed.newest())));
         long arrivedMillis =
                 writtenMillis != null && listed.newest().manifest().written().fast()
-                        ? newestSinceMillis(entry.value())
+                        ? HistoryFormat.newestSinceMillis(entry.value())
                         : UNKNOWN;
         return () ->
                 history.thenCompose(found -> addHistory(register, found, arrivedMillis, page -> true, version -> true));
@@ -284,12 +284,6 @@ public final class VersionLister {
                         isLeftOut)
                 .run(Optional.empty())
                 .thenApply(page -> !page.versions().isEmpty());
-    }
-
-    private static long newestSinceMillis(RegisterValue value) {
-        return new RegisterValue.PastWrite(
-                        value.id(), HistoryFormat.newestSince(value).orElse(value.time()))
-                .millis();
     }
 
     /** An owner mostly has the very value that the listing has found. Then no other node is asked. */

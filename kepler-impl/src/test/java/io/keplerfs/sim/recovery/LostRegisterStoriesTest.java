@@ -26,6 +26,7 @@ import io.keplerfs.sim.whole.WholeNode;
 import io.keplerfs.sim.whole.World;
 import io.keplerfs.spi.RegisterRow;
 import io.keplerfs.values.ChunkId;
+import io.keplerfs.values.VersionId;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -94,6 +95,33 @@ class LostRegisterStoriesTest {
         assertThat(story.world.read(story.node(0), KEY)).isEqualTo(ClustersApart.MISSING);
         story.world.await(story.node(0).cluster().deleteBucketAsync(World.BUCKET));
         story.within(Duration.ofSeconds(30), () -> reported(story.node(0)).isEmpty());
+    }
+
+    /** After a crash, ballots are up to a minute ahead. */
+    @Test
+    void aStandInIsNeverFromTheFuture() {
+        MoveStory story = new MoveStory(3);
+        story.world.pass(Duration.ofSeconds(100));
+        IntStream.range(0, 3).forEach(story::restart);
+        story.world.pass(Duration.ofSeconds(5));
+        story.world.put(story.node(0), KEY, "content");
+        story.world.pass(Duration.ofSeconds(1));
+        IntStream.range(0, 3).forEach(node -> story.store(node).damage(KEY));
+        assertDamaged(story, 0);
+        Bucket files = ClustersApart.files(story.node(0));
+        story.world.pass(Duration.ofSeconds(1));
+        long nowMillis = story.node(0).clusterMillis();
+
+        FileInfo standIn = story.world
+                .await(files.listPageAsync(ListOptions.prefix(KEY)))
+                .files()
+                .get(0);
+        assertThat(standIn.version().notBeforeMillis().orElseThrow()).isLessThan(nowMillis);
+
+        // The horizon would keep this write out.
+        PutOptions retry = PutOptions.defaults().retryOf(VersionId.notBefore(nowMillis, 1));
+        story.world.await(files.putAsync(KEY, new byte[] {'a'}, retry));
+        assertThat(story.world.read(story.node(1), KEY)).isEqualTo("a");
     }
 
     @Test

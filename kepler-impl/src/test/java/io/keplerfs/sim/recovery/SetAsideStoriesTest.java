@@ -20,6 +20,7 @@ import io.keplerfs.PutOptions;
 import io.keplerfs.admin.ClusterAdmin;
 import io.keplerfs.admin.ClusterViews;
 import io.keplerfs.base.async.AsyncAppends;
+import io.keplerfs.cluster.register.value.HybridClock;
 import io.keplerfs.cluster.register.value.RegisterValue;
 import io.keplerfs.cluster.view.SetAsideFiles;
 import io.keplerfs.files.format.Manifest;
@@ -537,7 +538,7 @@ class SetAsideStoriesTest {
     }
 
     private static RegisterRow standIn(RegisterRow row) {
-        long millis = row.accepted().millis();
+        long millis = HybridClock.upperBoundMillis(row.accepted().time());
         VersionId id = VersionId.notBefore(millis, 1);
         byte[] payload =
                 Manifest.standIn(id, new WriteTime(millis, millis, false)).toBytes();

@@ -233,8 +233,21 @@ public final class HybridClock {
         return Math.max(last, stamp(loop.time().millis()));
     }
 
-    /** The milliseconds since 1970 of a ballot time. */
-    static long millis(long time) {
+    /**
+     * A time of the cluster, in milliseconds since 1970, by which the ballot with this time had been made. It is not the time of a write,
+     * which {@link RegisterValue#writtenMillis} has: after a crash it is up to a minute ahead, and a cached promise is used up to two
+     * seconds later. Use it only where a value that is too high makes something wait or stay in doubt, or where no time was stored.
+     */
+    public static long upperBoundMillis(long ballotTime) {
+        return millis(ballotTime);
+    }
+
+    /** As {@link #upperBoundMillis(long)}, for the higher of two ballots. */
+    public static long upperBoundMillis(Ballot one, Ballot other) {
+        return millis(Math.max(one.time(), other.time()));
+    }
+
+    private static long millis(long time) {
         return time >>> COUNTER_BITS;
     }
 

@@ -61,7 +61,7 @@ public record WriteHistory(
     /** The latest time of all requests that this owner knows of beside its value, in milliseconds since 1970. */
     public long latestMillis() {
         return writes.stream()
-                .mapToLong(write -> HybridClock.millis(write.latestTime()))
+                .mapToLong(write -> HybridClock.upperBoundMillis(write.latestTime()))
                 .reduce(hiddenUpToMillis, Math::max);
     }
 

@@ -5,6 +5,7 @@ import io.keplerfs.base.wire.MalformedMessageException;
 import io.keplerfs.cluster.register.OwnershipStageGate;
 import io.keplerfs.cluster.register.Registers;
 import io.keplerfs.cluster.register.value.BallotWindow;
+import io.keplerfs.cluster.register.value.HybridClock;
 import io.keplerfs.cluster.register.value.RegisterValue;
 import io.keplerfs.cluster.repair.compare.DigestMessages.RegisterEntry;
 import io.keplerfs.spi.RegisterRow;
@@ -96,8 +97,7 @@ record RegisterRepair(Loop loop, Store store, Registers registers, OwnershipStag
     private Optional<ImportResult> explainRefusal(
             Store.Snapshot tables, long stage, RegisterEntry theirs, RegisterValue value, boolean hasWaited) {
         RegisterRow mine = tables.register(theirs.key());
-        long ageMillis = loop.time().millis()
-                - Math.max(mine.promised().millis(), theirs.accepted().millis());
+        long ageMillis = loop.time().millis() - HybridClock.upperBoundMillis(mine.promised(), theirs.accepted());
         if (has(tables, theirs)) {
             return Optional.of(ImportResult.NOTHING);
         } else if (gate.stage(tables) != stage || (!hasWaited && ageMillis < YOUNG.toMillis())) {

@@ -10,6 +10,8 @@ import io.keplerfs.cluster.register.RegisterCopyCensus;
 import io.keplerfs.cluster.register.RegisterSurvey;
 import io.keplerfs.cluster.register.Registers;
 import io.keplerfs.cluster.register.value.BallotWindow;
+import io.keplerfs.cluster.register.value.HybridClock;
+import io.keplerfs.cluster.register.value.Ledger;
 import io.keplerfs.cluster.register.value.RegisterValue;
 import io.keplerfs.cluster.repair.context.RepairContext;
 import io.keplerfs.spi.Ballot;
@@ -154,13 +156,21 @@ public final class LostRegisters implements DamagedRegisters.LastResort {
         NodeId unique =
                 new NodeId(new UUID(loop.random().nextLong(), loop.random().nextLong()));
         Ballot ballot = new Ballot(census.timeAboveAll(), unique);
-        VersionId id = VersionId.notBefore(ballot.millis(), loop.random().nextLong());
+        long nowMillis = loop.time().millis();
+        // The time of the lost write is lost with it. It lies before both of these.
+        long writtenMillis = Math.min(nowMillis, HybridClock.upperBoundMillis(ballot.time()));
+        VersionId id = VersionId.notBefore(writtenMillis, loop.random().nextLong());
+        Ledger ledger = Ledger.EMPTY
+                .with(new Ledger.Entry(id, writtenMillis, Ledger.Verdict.DONE))
+                .forgetting(nowMillis);
         return standIns.get()
-                .make(key, census.newestValue(replacement), new RegisterValue.PastWrite(id, ballot.time()))
-                .thenApply(standIn -> registers.hasLedgers()
-                        ? standIn.withLedger(
-                                standIn.ledger().forgetting(loop.time().millis()))
-                        : standIn)
+                .make(
+                        key,
+                        census.newestValue(replacement),
+                        new RegisterValue.PastWrite(id, ballot.time()),
+                        writtenMillis)
+                .thenApply(standIn ->
+                        registers.hasLedgers() ? standIn.withLedger(ledger).writtenAt(writtenMillis) : standIn)
                 .thenCompose(standIn -> index.add(
                         key, standIn, () -> store.replaceDamaged(census.withStandIn(replacement, standIn, unique))))
                 .thenApply(replaced -> {

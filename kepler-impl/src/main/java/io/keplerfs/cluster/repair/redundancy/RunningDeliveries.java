@@ -2,6 +2,7 @@ package io.keplerfs.cluster.repair.redundancy;
 
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
+import io.keplerfs.cluster.register.value.HybridClock;
 import io.keplerfs.cluster.repair.context.RepairContext;
 import io.keplerfs.cluster.repair.redundancy.UniqueData.Kind;
 import io.keplerfs.spi.QueueRow;
@@ -95,8 +96,10 @@ record RunningDeliveries(RepairContext node, UniqueData unique) {
         List<RegisterKey> keys = tables.pendingKeysAfter(null, MANY_KEYS);
         return keys.size() == MANY_KEYS
                 && tables.pendingWrites(keys.get(0)).stream()
-                        .anyMatch(row ->
-                                node.loop().time().millis() - row.ballot().millis() > HELD_UP.toMillis());
+                        .anyMatch(row -> node.loop().time().millis()
+                                        - HybridClock.upperBoundMillis(
+                                                row.ballot().time())
+                                > HELD_UP.toMillis());
     }
 
     private CompletableFuture<Boolean> awaitDelivery(Owed owed, long deadlineNanos) {
