@@ -96,6 +96,7 @@ final class History {
     }
 
     private boolean forgetsTombstones;
+    private boolean countsFailedTokens = true;
     private final List<Call> calls = new ArrayList<>();
     private final Set<VersionId> absent = new HashSet<>(Set.of(INITIAL));
     private final List<String> violations = new ArrayList<>();
@@ -145,6 +146,7 @@ final class History {
         }
         found.addAll(timesThatFall());
         found.addAll(tokensThatFall());
+        found.addAll(refusalsForFailedWrites());
         return found;
     }
 
@@ -198,6 +200,21 @@ final class History {
             }
         }
         return falls;
+    }
+
+    /** From format level 7 on, the token of a write that has not happened refuses no other write. */
+    void requireTokensOfDoneWrites() {
+        countsFailedTokens = false;
+    }
+
+    private List<String> refusalsForFailedWrites() {
+        return calls.stream()
+                .filter(call -> !countsFailedTokens && call.kind == Kind.FENCED && call.result == Result.REFUSED)
+                .filter(refused -> calls.stream()
+                        .filter(call -> call.result == Result.DONE || call.result == Result.MAYBE)
+                        .noneMatch(call -> call.token > refused.token && call.called <= refused.returned))
+                .map(refused -> "refused for the token of a failed write: " + refused)
+                .toList();
     }
 
     /** Whether a client had tried a higher token by then. */

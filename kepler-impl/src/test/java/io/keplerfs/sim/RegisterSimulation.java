@@ -158,6 +158,9 @@ final class RegisterSimulation {
                 new Weather(pick(0, 0.05, 0.2, 0.3), pick(0, 0.1), paceMillis, chosen(Trouble.REPLAY) ? 0.05 : 0));
         long maxSyncNanos = (long) (pick(0.1, 2, 20) * 1e6);
         Duration roundTimeout = Duration.ofNanos((long) (paceMillis * 2.5e6) + 2 * maxSyncNanos);
+        if (level.ledgersFrom == SimOwnership.OLD) {
+            history.requireTokensOfDoneWrites();
+        }
         Thresholds thresholds = level == Level.PROXIED
                 ? Thresholds.PRODUCTION.withLedgerEntries((int) pick(1, 3, 128))
                 : Thresholds.PRODUCTION;
