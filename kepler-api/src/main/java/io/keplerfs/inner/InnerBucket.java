@@ -13,6 +13,7 @@ import io.keplerfs.PutOptions;
 import io.keplerfs.Waiting;
 import io.keplerfs.values.VersionId;
 import io.keplerfs.work.FeedQuery;
+import java.time.Instant;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.UnaryOperator;
@@ -96,6 +97,15 @@ public interface InnerBucket extends Bucket, InnerNotes {
 
     /** Makes the id for a write that several callers may send. It has the time of the cluster, as far as that is known. */
     CompletableFuture<VersionId> newIdAsync();
+
+    /** Asks which date the wall clocks of a majority of the members have reached. Fails as unavailable if no majority answers. */
+    CompletableFuture<Instant> agreedDateAsync();
+
+    /**
+     * Reads the time of the cluster at which a version was written, in milliseconds since 1970. Unlike its date and its id, no wall clock
+     * and no caller has chosen that time. Empty if the version is gone, or has no such time.
+     */
+    CompletableFuture<Optional<Long>> writtenMillisAsync(String key, VersionId version);
 
     /** Whether a node of this process serves it. Its caller then needs no access key, and may choose the tags of parts. */
     boolean isEmbedded();

@@ -53,6 +53,7 @@ final class Erasure {
     private final SweepTally tally;
     private final Sweep.Claim claim;
     private final SweepTime now;
+    private final Optional<Long> orderMillis;
     private final boolean isDryRun;
     private final boolean isRestored;
     private final boolean isConfirmed;
@@ -77,13 +78,14 @@ final class Erasure {
         this.tally = tally;
         this.claim = claim;
         this.now = now;
+        this.orderMillis = order.clusterMillis(creations);
         this.isDryRun = isDryRun;
         this.isRestored = order.hasLostItsTimes(creations);
         this.isConfirmed = order.isCommitted() && order.isOfQuery(settings) && !isRestored;
     }
 
     /** An order of another query acts again when that query returns, so it keeps later uploads out of the trash meanwhile. */
-    boolean awaits(FileInfo file) {
+    boolean awaits(FileInfo file) throws KeplerException {
         return scope.test(file.key()) && (isConfirmed || (order.isCommitted() && isLater(file)));
     }
 
@@ -138,7 +140,7 @@ final class Erasure {
     private boolean isRepeatedBy(Erasure other) {
         return other.isConfirmed
                 && other.order.names(order.target())
-                && other.order.time().isAfter(order.time());
+                && isAfter(other.orderMillis, other.order.time(), orderMillis, order.time());
     }
 
     /** An unconfirmed order ends when it makes no difference any more. No transaction lasts longer than an upload may wait for its row. */
@@ -194,9 +196,12 @@ final class Erasure {
             return;
         }
         boolean isInTrash = bucket.name().equals(places.trash.name());
-        List<FileVersion> covered = versions.stream()
-                .filter(version -> isInTrash || version.marker() || !isLater(version.file()))
-                .toList();
+        List<FileVersion> covered = new ArrayList<>();
+        for (FileVersion version : versions) {
+            if (isInTrash || version.marker() || !isLater(version.file())) {
+                covered.add(version);
+            }
+        }
         Predicate<FileVersion> isCurrent = version -> !isInTrash && version.newest() && !version.marker();
         boolean mayGetRow = covered.stream().anyMatch(isCurrent.or(version -> isYoung(version.file())));
         List<FileVersion> due = new ArrayList<>();
@@ -238,22 +243,32 @@ final class Erasure {
         }
         claim.keep(false);
         Optional<FileInfo> copy = places.trash.find(key).filter(entry -> !UploadTrash.isReservation(entry));
-        return copy.isEmpty()
-                || places.files
-                        .find(key)
-                        .filter(file -> isLater(file)
-                                && file.modifiedAt().isAfter(copy.get().modifiedAt()))
-                        .isEmpty();
+        Optional<FileInfo> file = copy.isEmpty() ? Optional.empty() : places.files.find(key);
+        return file.isEmpty() || !isLater(file.get()) || !isAfter(file.get(), copy.get());
     }
 
     /** A file that was restored by hand has the date of its original in its id. That outlasts a later restore of the cluster. */
-    private boolean isLater(FileInfo file) {
-        return !isRestored && StateDate.of(file, Instant.MIN).time().isAfter(order.time());
+    private boolean isLater(FileInfo file) throws KeplerException {
+        StateDate state = StateDate.of(file, Instant.MIN);
+        Optional<Long> written =
+                state.writer() == StateDate.Writer.USER ? places.writtenMillis(file) : Optional.empty();
+        return !isRestored && isAfter(written, state.time(), orderMillis, order.time());
+    }
+
+    private boolean isAfter(FileInfo file, FileInfo other) throws KeplerException {
+        return isAfter(places.writtenMillis(file), file.modifiedAt(), places.writtenMillis(other), other.modifiedAt());
+    }
+
+    /** Two dates may come from the clocks of two machines, so they count only where a time of the cluster is missing. */
+    private static boolean isAfter(Optional<Long> millis, Instant date, Optional<Long> otherMillis, Instant otherDate) {
+        return millis.isPresent() && otherMillis.isPresent()
+                ? millis.get() > otherMillis.get()
+                : date.isAfter(otherDate);
     }
 
     private void moveToTrash(FileInfo file) throws KeplerException {
         claim.keep(true);
-        if (isDryRun || !places.moveIn(List.of(file)).isEmpty()) {
+        if (isDryRun || !places.moveIn(List.of(file), now).isEmpty()) {
             tally.add(Count.TRASHED, 1);
             tally.addToTrash(1, file.sizeBytes());
         }

@@ -8,6 +8,8 @@ import io.keplerfs.NotFoundException;
 import io.keplerfs.Notes;
 import io.keplerfs.PreconditionFailedException;
 import io.keplerfs.PutOptions;
+import io.keplerfs.Waiting;
+import io.keplerfs.inner.InnerBucket;
 import io.keplerfs.inner.TrashBucket;
 import io.keplerfs.inner.UploadPath;
 import io.keplerfs.text.Excerpt;
@@ -15,6 +17,8 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.Collection;
 import java.util.List;
+import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.function.Predicate;
 
 /**
@@ -24,7 +28,8 @@ import java.util.function.Predicate;
  *
  * <pre>
  * unconfirmed  stored before the transaction ends. It erases nothing, and a rollback deletes it
- * committed    the note "committed" has the end of the transaction, in milliseconds since 1970 by the clock of a node
+ * committed    the note "committed" has the end of the transaction, in milliseconds since 1970 by the clock of a node. The note
+ *              "committed-in-cluster" has it in the time of the cluster, which counts until the bucket is made anew
  * narrowed     a pass has left files, whose keys are the content, as one piece of KeysInUse. The order covers no others any more
  * </pre>
  */
@@ -33,6 +38,7 @@ record ErasureOrder(FileInfo file) {
     private static final String QUERY = "query";
     private static final String BUCKET = "bucket";
     private static final String COMMITTED = "committed";
+    private static final String COMMITTED_IN_CLUSTER = "committed-in-cluster";
 
     /** Orders for one target can have the same time, and each needs its own file. */
     private static final int MOST_AT_ONCE = 100;
@@ -53,7 +59,8 @@ record ErasureOrder(FileInfo file) {
 
     /** Orders the erasure of one of its keys anew, for the same query. */
     void repeatFor(SweepSettings settings, String key, Instant now) throws KeplerException {
-        store(settings, key, note(QUERY), KeySources.in(file.notes()), now).commit(settings, Duration.ZERO);
+        store(settings, key, note(QUERY), KeySources.in(file.notes()), now)
+                .commit(settings, Duration.ZERO, Duration.ZERO);
     }
 
     private static ErasureOrder store(
@@ -123,10 +130,20 @@ record ErasureOrder(FileInfo file) {
         return settings.cluster().bucket(settings.path().trash());
     }
 
-    /** @param sinceStored how long the transaction went on after the order was stored */
-    void commit(SweepSettings settings, Duration sinceStored) throws KeplerException {
+    /**
+     * @param sinceStored how long the transaction went on after the order was stored
+     * @param sinceEnd how long ago it has ended
+     */
+    void commit(SweepSettings settings, Duration sinceStored, Duration sinceEnd) throws KeplerException {
         long millis = file.modifiedAt().plus(sinceStored).toEpochMilli();
         Notes notes = file.notes().with(COMMITTED, Long.toString(millis));
+        Optional<InnerBucket> inner = InnerBucket.of(trash(settings));
+        if (inner.isPresent()) {
+            long stored = file.version().notBeforeMillis().orElse(0);
+            OptionalLong now = Waiting.forResult(inner.get().newIdAsync()).notBeforeMillis();
+            long ended = Math.max(stored, now.orElse(0) - sinceEnd.toMillis());
+            notes = notes.with(COMMITTED_IN_CLUSTER, Long.toString(ended));
+        }
         var unused = trash(settings)
                 .put(file.key(), new byte[0], PutOptions.defaults().withNotes(notes));
     }
@@ -136,12 +153,15 @@ record ErasureOrder(FileInfo file) {
         byte[] content = KeysInUse.of(keys).toPieces(keys.size()).get(0);
         try {
             if (content.length != file.sizeBytes()) {
+                String creation = creationOfBucket(settings);
+                Notes notes = note(BUCKET).equals(creation)
+                        ? file.notes()
+                        : file.notes().with(BUCKET, creation).without(COMMITTED_IN_CLUSTER);
                 var unused = trash(settings)
                         .put(
                                 file.key(),
                                 content,
-                                PutOptions.ifMatch(file.etag())
-                                        .withNotes(file.notes().with(BUCKET, creationOfBucket(settings))));
+                                PutOptions.ifMatch(file.etag()).withNotes(notes));
             }
         } catch (PreconditionFailedException | NotFoundException changed) {
             // The next pass looks at it again.
@@ -194,6 +214,14 @@ record ErasureOrder(FileInfo file) {
     /** The order spares what was written later. */
     Instant time() {
         return isCommitted() ? Instant.ofEpochMilli(SweepState.number(file.notes(), COMMITTED)) : file.modifiedAt();
+    }
+
+    /** As {@link #time}, in the time of the cluster. Empty after a restore, because the new cluster has written all files anew. */
+    Optional<Long> clusterMillis(Creations now) {
+        long millis = isCommitted()
+                ? SweepState.number(file.notes(), COMMITTED_IN_CLUSTER)
+                : file.version().notBeforeMillis().orElse(0);
+        return millis > 0 && note(BUCKET).equals(now.ofBucket) ? Optional.of(millis) : Optional.empty();
     }
 
     /** Whether a pass can get further than the last one, because the order is new, or the files that it has left are no longer young. */

@@ -31,11 +31,12 @@ final class OpenErasures {
         ErasureOrder order = ErasureOrder.store(settings, keyOrFolder, clock.now());
         Instant stored = clock.now();
         keysOfOrders.add(order.file().key());
-        return isCommit -> {
-            Instant now = clock.now();
-            write(new Ending(
-                    order, isCommit, now.isAfter(stored) ? Duration.between(stored, now) : Duration.ZERO, now));
-        };
+        return isCommit -> write(new Ending(order, isCommit, since(stored), clock.now()));
+    }
+
+    private Duration since(Instant time) {
+        Instant now = clock.now();
+        return now.isAfter(time) ? Duration.between(time, now) : Duration.ZERO;
     }
 
     /** A commit is not noted later than {@code after}, because sweeps may have moved later uploads to the trash by then. */
@@ -44,7 +45,7 @@ final class OpenErasures {
             if (!ending.isCommit()) {
                 ending.order().delete(settings);
             } else if (SweepState.isRecent(ending.time(), settings.after(), clock.now())) {
-                ending.order().commit(settings, ending.sinceStored());
+                ending.order().commit(settings, ending.sinceStored(), since(ending.time()));
             }
         } catch (KeplerException failure) {
             unwritten.add(ending);

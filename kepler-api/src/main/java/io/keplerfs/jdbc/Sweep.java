@@ -74,6 +74,10 @@ final class Sweep {
         default void hasRead(Instant began, Duration took, boolean isInLedger) {}
     }
 
+    private interface Choice {
+        boolean test(FileInfo file) throws KeplerException;
+    }
+
     private interface Batch {
         void run(List<FileInfo> files) throws KeplerException;
     }
@@ -266,7 +270,7 @@ final class Sweep {
     }
 
     private void countFiles(KeysInUse keys, KeysInUse seen) throws KeplerException, InterruptedException {
-        Predicate<FileInfo> count = file -> {
+        Choice count = file -> {
             tally.add(Count.FILES, 1);
             var unused = seen.mark(file.key());
             if (keys.mark(file.key()) || keys.contains(file.key())) {
@@ -280,8 +284,13 @@ final class Sweep {
     }
 
     /** Such a file is no reason for doubt, or the erasure of the largest owner would hold itself back. */
-    private boolean isAwaited(FileInfo file) {
-        return erasures.stream().anyMatch(erasure -> erasure.awaits(file));
+    private boolean isAwaited(FileInfo file) throws KeplerException {
+        for (Erasure erasure : erasures) {
+            if (erasure.awaits(file)) {
+                return true;
+            }
+        }
+        return false;
     }
 
     private boolean isKnown(FileInfo file, KeysInUse seen) {
@@ -311,11 +320,11 @@ final class Sweep {
 
     private void trashUnused(KeysInUse keys, KeysInUse seen) throws KeplerException, InterruptedException {
         if (tally.count(Count.UNUSED) > 0) {
-            Predicate<FileInfo> isUnused =
+            Choice isUnused =
                     file -> mayGo(file) && !keys.contains(file.key()) && isKnown(file, seen) && !isAwaited(file);
             walk(places.files, isUnused, unused -> {
                 claim.keep(true);
-                for (FileInfo file : kind == Kind.DRY_RUN ? unused : places.moveIn(unused)) {
+                for (FileInfo file : kind == Kind.DRY_RUN ? unused : places.moveIn(unused, now)) {
                     tally.add(Count.TRASHED, 1);
                     tally.addToTrash(1, file.sizeBytes());
                 }
@@ -407,15 +416,17 @@ final class Sweep {
     }
 
     /** Shows each file below the path to the predicate, and hands the chosen ones to the action. */
-    private void walk(Bucket bucket, Predicate<FileInfo> chosen, Batch action)
-            throws KeplerException, InterruptedException {
+    private void walk(Bucket bucket, Choice chosen, Batch action) throws KeplerException, InterruptedException {
         ListOptions first = ListOptions.prefix(path.prefix()).withPageSize(FILES_PER_PAGE);
         for (Optional<ListOptions> next = Optional.of(first); next.isPresent(); ) {
             Instant asked = clock.now();
             ListPage page = bucket.listPage(next.get());
-            List<FileInfo> files = page.files().stream()
-                    .filter(file -> path.covers(file.key()) && chosen.test(file))
-                    .toList();
+            List<FileInfo> files = new ArrayList<>();
+            for (FileInfo file : page.files()) {
+                if (path.covers(file.key()) && chosen.test(file)) {
+                    files.add(file);
+                }
+            }
             rest(asked);
             for (List<FileInfo> batch : inBatches(files)) {
                 Instant sent = clock.now();

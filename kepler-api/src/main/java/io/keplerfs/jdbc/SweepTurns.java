@@ -8,6 +8,8 @@ import io.keplerfs.NotFoundException;
 import io.keplerfs.Notes;
 import io.keplerfs.PreconditionFailedException;
 import io.keplerfs.PutOptions;
+import io.keplerfs.Waiting;
+import io.keplerfs.inner.InnerBucket;
 import io.keplerfs.inner.TrashBucket;
 import io.keplerfs.inner.UploadPath;
 import java.time.Duration;
@@ -73,13 +75,27 @@ final class SweepTurns {
 
     /** Changes nothing, and so needs no claim. */
     SweepReport dryRun() throws KeplerException, InterruptedException {
-        return sweep(Sweep.Kind.DRY_RUN, Sweep.Claim.NONE, new SweepTime(clock.now(), OptionalLong.empty()));
+        return sweep(
+                Sweep.Kind.DRY_RUN,
+                Sweep.Claim.NONE,
+                new SweepTime(clock.now(), OptionalLong.empty(), Optional.empty()));
     }
 
-    private SweepReport sweep(Sweep.Kind kind, Sweep.Claim claim, SweepTime now)
+    private SweepReport sweep(Sweep.Kind kind, Sweep.Claim claim, SweepTime own)
             throws KeplerException, InterruptedException {
-        Optional<UploadPath> other = kind == Sweep.Kind.READING ? Optional.empty() : overlappingPath(now.date());
-        return new Sweep(settings, clock, kind, claim, now).run(other.map(this::describeOverlap));
+        Optional<UploadPath> other = kind == Sweep.Kind.READING ? Optional.empty() : overlappingPath(own.date());
+        Optional<String> obstacle = other.map(this::describeOverlap);
+        Optional<InnerBucket> files = InnerBucket.of(settings.cluster().bucket(path.bucket()));
+        SweepTime now = own;
+        if (kind.looksAtFiles() && files.isPresent()) {
+            try {
+                now = own.agreeingWith(Waiting.forResult(files.get().agreedDateAsync()));
+            } catch (KeplerException unknown) {
+                obstacle = obstacle.or(() -> Optional.of(
+                        "the date of the cluster is unknown, so the sweep removes nothing: " + unknown.getMessage()));
+            }
+        }
+        return new Sweep(settings, clock, kind, claim, now).run(obstacle);
     }
 
     private String describeOverlap(UploadPath other) {

@@ -19,7 +19,9 @@ import io.keplerfs.Notes;
 import io.keplerfs.Piece;
 import io.keplerfs.PreconditionFailedException;
 import io.keplerfs.PutOptions;
+import io.keplerfs.UnavailableException;
 import io.keplerfs.Waiting;
+import io.keplerfs.inner.InnerBucket;
 import io.keplerfs.inner.Trait;
 import io.keplerfs.inner.UploadPath;
 import java.time.Instant;
@@ -102,7 +104,7 @@ final class UploadTrash {
     }
 
     /** Moves listed files to the trash, unless their content or their notes have changed since. */
-    List<FileInfo> moveIn(List<FileInfo> listed) throws KeplerException {
+    List<FileInfo> moveIn(List<FileInfo> listed, SweepTime began) throws KeplerException {
         Map<String, FileInfo> entries = reserve(listed);
         List<Optional<FileInfo>> current = find(files, listed);
         List<FileInfo> unchanged = new ArrayList<>();
@@ -121,7 +123,30 @@ final class UploadTrash {
         copied.forEach(file -> entries.remove(file.key()));
         var unused = erase(
                 entries.values().stream().filter(UploadTrash::isReservation).toList());
+        requireTrueDates(copied, began);
         return deleteIfSame(copied);
+    }
+
+    /**
+     * The date of a copy begins its time in the trash. If that date is too early, only the time of the cluster keeps the copy, and the
+     * restart that corrects the clock advances that time. One node has dated the whole batch.
+     */
+    private void requireTrueDates(List<FileInfo> copied, SweepTime began) throws KeplerException {
+        Optional<FileInfo> copy =
+                copied.isEmpty() ? Optional.empty() : trash.find(copied.get(0).key());
+        if (copy.filter(began::isDatedTooEarly).isPresent()) {
+            throw new UnavailableException(
+                    "the clock of a node shows " + copy.get().modifiedAt()
+                            + ", which is over a minute behind those of most members. No file moves to the trash through that node. Correct the clocks");
+        }
+    }
+
+    /** The time of the cluster at which this version was written. Empty if it is gone, or behind a wrapper of the application. */
+    Optional<Long> writtenMillis(FileInfo file) throws KeplerException {
+        Optional<InnerBucket> bucket = InnerBucket.of(file.bucket().equals(trash.name()) ? trash : files);
+        return bucket.isEmpty()
+                ? Optional.empty()
+                : Waiting.forResult(bucket.get().writtenMillisAsync(file.key(), file.version()));
     }
 
     /** Returns the entry of each key, or a new reservation. A key for which that has failed is missing. */

@@ -34,6 +34,7 @@ import io.keplerfs.files.format.BucketRecord;
 import io.keplerfs.files.format.History;
 import io.keplerfs.files.format.NameRules;
 import io.keplerfs.files.format.StoredVersion;
+import io.keplerfs.files.format.WriteTime;
 import io.keplerfs.files.lookup.VersionLister;
 import io.keplerfs.inner.CurrentNotes;
 import io.keplerfs.inner.KeyState;
@@ -78,23 +79,41 @@ record EmbeddedVersions(String bucket, FileServices services, AsyncCalls calls)
 
     @Override
     public CompletableFuture<Optional<FileVersion>> findAsync(String key, Optional<VersionId> version) {
+        return find(key, version, EmbeddedVersions::describe);
+    }
+
+    CompletableFuture<Optional<Long>> writtenMillis(String key, VersionId version) {
+        return find(
+                        key,
+                        Optional.of(version),
+                        (register, history, found) -> found.manifest().written())
+                .thenApply(found -> found.filter(time -> !time.isTakenOver()).map(WriteTime::clusterMillis));
+    }
+
+    private interface Description<T> {
+        T of(RegisterKey key, History history, StoredVersion version);
+    }
+
+    private <T> CompletableFuture<Optional<T>> find(
+            String key, Optional<VersionId> version, Description<T> description) {
         return calls.read(Demand.of(Demand.Kind.HEAD, TIMEOUT), call -> {
             NameRules.checkFile(bucket, key);
             return services.buckets.read(
                     bucket,
                     Consistency.QUORUM,
                     call.left(),
-                    record -> find(record.registerOf(bucket, key), version, call.left()));
+                    record -> find(record.registerOf(bucket, key), version, call.left(), description));
         });
     }
 
-    private CompletableFuture<Optional<FileVersion>> find(RegisterKey key, Optional<VersionId> name, Duration left) {
+    private <T> CompletableFuture<Optional<T>> find(
+            RegisterKey key, Optional<VersionId> name, Duration left, Description<T> description) {
         return services.versions
                 .newest(key, left)
                 .thenApply(History::of)
                 .thenCompose(history -> name.map(id -> services.historyReader.find(key, history, id))
                         .orElseGet(() -> completedFuture(history.newest()))
-                        .thenApply(found -> found.map(version -> describe(key, history, version))));
+                        .thenApply(found -> found.map(version -> description.of(key, history, version))));
     }
 
     CompletableFuture<KeyState> stateOf(String key) {

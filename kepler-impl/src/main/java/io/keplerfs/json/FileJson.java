@@ -95,6 +95,11 @@ public record FileJson(UnaryOperator<Notes> shown) {
             json.optional("obstacle", KeyCheck.Result::obstacle, TEXT),
             json.field("mac", KeyCheck.Result::mac, word(KeyCheck.Mac.class))));
 
+    public static final Codec<Instant> AGREED_DATE = object(json -> json.field("date", date -> date, TIME));
+
+    public static final Codec<Optional<Long>> WRITTEN_MILLIS =
+            object(json -> json.optional("clusterMillis", millis -> millis, LONG));
+
     public static final Codec<PartInfo> PART = object(json -> {
         int number = json.field("part", PartInfo::number, INT);
         long sizeBytes = json.field("sizeBytes", PartInfo::sizeBytes, LONG);

@@ -99,6 +99,8 @@ final class HttpCalls {
                 route("GET /v1/conflicts/{bucket}", "?limit=10"),
                 route("GET /v1/conflicts/{bucket}/{key}", HttpCalls::conflict, "", 200),
                 route("DELETE /v1/conflicts/{bucket}/{key}", HttpCalls::conflict, "", 204),
+                route("GET /v1/times/{bucket}", ""),
+                route("GET /v1/times/{bucket}/{key}", "?version=" + "1".repeat(32)),
                 route("GET /v1/owners/{bucket}/{key}", ""),
                 route("GET /v1/file-chunks/{bucket}/{key}", node -> "/v1/file-chunks/box/chunked", "", 200),
                 route("GET /v1/file-copies/{bucket}/{key}", node -> "/v1/file-copies/box/chunked", "", 200),

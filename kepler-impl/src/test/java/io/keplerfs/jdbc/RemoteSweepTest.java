@@ -19,8 +19,10 @@ import io.keplerfs.admin.Right;
 import io.keplerfs.admin.Rights;
 import io.keplerfs.gateway.http.RealGateways;
 import io.keplerfs.gateway.s3.S3Client;
+import io.keplerfs.inner.InnerBucket;
 import io.keplerfs.inner.UploadPath;
 import io.keplerfs.text.S3Notes;
+import io.keplerfs.values.VersionId;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.HttpURLConnection;
@@ -29,6 +31,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.MessageDigest;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Base64;
 import java.util.List;
@@ -239,6 +242,22 @@ class RemoteSweepTest {
         connect(readAndWrite()).bucket(files.name()).delete("docs/a");
 
         assertThat(keysOf(trash)).containsExactly("docs/a");
+    }
+
+    @Test
+    void aRemoteSweepLearnsTheTimesThatAnEmbeddedOneDoes() throws Exception {
+        InnerBucket remote = InnerBucket.require(connect(readAndWrite()).bucket(files.name()));
+        VersionId version = files.find(USED).orElseThrow().version();
+        Instant before = Instant.now();
+
+        assertThat(remote.agreedDateAsync().join())
+                .isBetween(before.minusSeconds(1), Instant.now().plusSeconds(1));
+        assertThat(remote.writtenMillisAsync(USED, version).join())
+                .isPresent()
+                .isEqualTo(InnerBucket.require(files)
+                        .writtenMillisAsync(USED, version)
+                        .join());
+        assertThat(remote.writtenMillisAsync("docs/none", version).join()).isEmpty();
     }
 
     @Test

@@ -1,8 +1,10 @@
 package io.keplerfs.files.commit;
 
 import static java.util.concurrent.CompletableFuture.completedFuture;
+import static java.util.concurrent.CompletableFuture.failedFuture;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
+import io.keplerfs.UnavailableException;
 import io.keplerfs.base.async.Futures;
 import io.keplerfs.base.async.Loop;
 import io.keplerfs.cluster.repair.control.RepairControlClient;
@@ -66,9 +68,7 @@ public final class AgreedDate {
     /** In milliseconds since 1970, as of the last {@link #refresh}. Without a majority, the time of the cluster is the only other witness. */
     public long millis() {
         Agreement known = agreement;
-        long others = known == null
-                ? loop.time().millis()
-                : known.dateMillis + TimeUnit.NANOSECONDS.toMillis(loop.nanoTime() - known.atNanos);
+        long others = known == null ? loop.time().millis() : millisOf(known);
         return Math.min(loop.wallMillis(), others + TOLERANCE.toMillis());
     }
 
@@ -78,6 +78,23 @@ public final class AgreedDate {
             asking = ask();
         }
         return asking.copy();
+    }
+
+    /** Asks the members, and completes with the date that a majority has reached, also if this node's clock is behind it. */
+    public synchronized CompletableFuture<Instant> ofMajority() {
+        if (asking.isDone()) {
+            asking = ask();
+        }
+        return asking.thenCompose(asked -> {
+            Agreement known = agreement;
+            return known == null
+                    ? failedFuture(new UnavailableException("no majority of the members has told its clock"))
+                    : completedFuture(Instant.ofEpochMilli(millisOf(known)));
+        });
+    }
+
+    private long millisOf(Agreement known) {
+        return known.dateMillis + TimeUnit.NANOSECONDS.toMillis(loop.nanoTime() - known.atNanos);
     }
 
     private boolean isOutdated() {

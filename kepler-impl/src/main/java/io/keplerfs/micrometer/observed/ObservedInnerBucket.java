@@ -10,6 +10,8 @@ import io.keplerfs.inner.KeyCheck;
 import io.keplerfs.inner.PathChange;
 import io.keplerfs.values.VersionId;
 import io.keplerfs.work.FeedQuery;
+import java.time.Instant;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 
 /** Also observes the calls that only the buckets of KeplerFS have. */
@@ -24,6 +26,16 @@ final class ObservedInnerBucket extends ObservedBucket implements InnerBucket {
     @Override
     public CompletableFuture<VersionId> newIdAsync() {
         return own.newIdAsync();
+    }
+
+    @Override
+    public CompletableFuture<Instant> agreedDateAsync() {
+        return own.agreedDateAsync();
+    }
+
+    @Override
+    public CompletableFuture<Optional<Long>> writtenMillisAsync(String key, VersionId version) {
+        return own.writtenMillisAsync(key, version);
     }
 
     @Override

@@ -134,6 +134,7 @@ class DenialsTest {
                         "PUT /v1/buckets/{bucket}/quota",
                         "DELETE /v1/buckets/{bucket}/quota",
                         "POST /v1/key-checks/{bucket}",
+                        "GET /v1/times/{bucket}",
                         // These are judged by their bodies, as the other tests show.
                         "PUT /v1/buckets/{bucket}/settings",
                         "POST /v1/deletes/{bucket}",

@@ -39,6 +39,8 @@ class RightsOfRoutesTest {
                     "/v1/conflicts/{bucket}",
                     "/v1/snapshots/{bucket}/{key}",
                     "/v1/owners/{bucket}/{key}",
+                    "/v1/times/{bucket}",
+                    "/v1/times/{bucket}/{key}",
                     "/v1/file-chunks/{bucket}/{key}",
                     "/v1/file-copies/{bucket}/{key}",
                     "/v1/mirrors/{bucket}/{target}/failed",
@@ -146,8 +148,9 @@ class RightsOfRoutesTest {
                         : status.isEqualTo(otherwise);
             });
         }
-        // Each refusal waits until the keys are read again, so the calls run side by side.
-        ExecutorService threads = Executors.newFixedThreadPool(calls.size());
+        // Each refusal waits until the keys are read again, so the calls run side by side. A node lets at most 128
+        // wait.
+        ExecutorService threads = Executors.newFixedThreadPool(100);
         try {
             for (Future<Object> call : threads.invokeAll(calls)) {
                 call.get();

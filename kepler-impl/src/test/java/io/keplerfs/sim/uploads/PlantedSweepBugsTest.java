@@ -33,6 +33,7 @@ class PlantedSweepBugsTest {
         "erasure-follows-a-rollback, must not be touched|is gone for good|although the ledger of",
         "erasure-acts-without-its-commit, must not be touched|is gone for good|although the ledger of",
         "erasure-takes-later-uploads, must not be touched|is gone for good|although the ledger of",
+        "erasure-compares-dates, counts as complete|must not be touched|is gone for good|although the ledger of",
         "erasure-ignores-doubt, is gone for good",
         "erasure-trusts-another-query, must not be touched|is gone for good",
         "erasure-deletes-on-one-reading, is gone for good",

@@ -26,7 +26,7 @@ import java.util.stream.Collectors;
  *
  * <ul>
  *   <li>No file that a row has named within {@code keep} is gone for good. A row that returns and goes again while its file is in the trash
- *       does not count, because no sweep may have seen it (docs/java/uploads.md#what-a-sweep-does).
+ *       does not count, because {@code keep} counts from the move (docs/java/uploads.md#what-a-sweep-does).
  *   <li>No sweep touches a file outside its path, a held one, or one whose row has never changed.
  *   <li>A delete leaves no copy in the trash, also if it races with a move.
  *   <li>An erasure takes no file whose row exists or comes within {@code after}. {@link ErasureLaws} says which others it takes.

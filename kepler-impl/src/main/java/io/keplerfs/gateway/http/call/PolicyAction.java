@@ -36,6 +36,7 @@ enum PolicyAction {
             case "files/{bucket}/{key}", "conflicts/{bucket}/{key}" -> reads ? READ : deletes ? DELETE : WRITE;
             case "snapshots/{bucket}/{key}",
                     "owners/{bucket}/{key}",
+                    "times/{bucket}/{key}",
                     "file-chunks/{bucket}/{key}",
                     "file-copies/{bucket}/{key}" -> READ;
             case "appends/{bucket}/{key}" -> WRITE;
@@ -55,6 +56,7 @@ enum PolicyAction {
             case "buckets/{bucket}/usage",
                     "buckets/{bucket}/quota",
                     "key-checks/{bucket}",
+                    "times/{bucket}",
                     "mirrors/{bucket}/{target}",
                     "mirrors/{bucket}/{target}/key-warning",
                     "mirrors/{bucket}/{target}/pause",

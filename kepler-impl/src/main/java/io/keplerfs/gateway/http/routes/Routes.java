@@ -123,6 +123,8 @@ public final class Routes {
                 new Route("POST", "/v1/attributes/{bucket}/{key}", WRITE, longJson(paths::setAttributes)),
                 new Route("GET", "/v1/changes/{bucket}", READ, noBody(files::changes)),
                 new Route("POST", "/v1/key-checks/{bucket}", WRITE, longJson(files::checkKey)),
+                new Route("GET", "/v1/times/{bucket}", READ, noBody(files::agreedDate)),
+                new Route("GET", "/v1/times/{bucket}/{key}", READ, noBody(files::writeTime)),
                 new Route("GET", "/v1/conflicts/{bucket}", READ, noBody(files::conflicts)),
                 new Route("GET", "/v1/conflicts/{bucket}/{key}", READ, noBody(downloads::serveConflict)),
                 new Route("DELETE", "/v1/conflicts/{bucket}/{key}", WRITE, noBody(files::dropConflict)),
