@@ -244,6 +244,7 @@ public final class IndexUpkeep {
         if (writer.unwrittenLines() > 0
                 || writer.serial() == 0
                 || isWhole() != (filling == Filling.DONE)
+                || lagsBehindWriters(means)
                 || link.clock().isDue(commitAtNanos)) {
             commit(means);
         }
@@ -260,6 +261,13 @@ public final class IndexUpkeep {
         } else if (writer.hasGarbage()) {
             sweep(means);
         }
+    }
+
+    /** The commit of a page stays below the steps of its writers. Until another follows, a restore would accept their late requests. */
+    private boolean lagsBehindWriters(Means means) {
+        return position.isCaughtUp()
+                && means.guard.lastStep().filter(step -> lastKnownStep < step).isPresent()
+                && writer.coverage().step() < lastKnownStep;
     }
 
     /** A quiet mirror writes too, since the age of the index is the age of the backup. */

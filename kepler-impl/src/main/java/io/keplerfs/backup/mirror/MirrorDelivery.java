@@ -39,6 +39,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
@@ -92,6 +93,9 @@ public final class MirrorDelivery implements Delivery {
     private volatile ByteBudget budget = new ByteBudget();
     private volatile boolean isClosed;
 
+    /** A writer waits until the index has passed this step. */
+    private final AtomicLong awaitedStep = new AtomicLong(Long.MIN_VALUE);
+
     /** The copies that were written for writers, until the feed names their keys. An entry changes only in the turn of its key. */
     private final Map<String, Sent> sentEarly = CacheBuilder.newBuilder()
             .maximumSize(MOST_SENT_EARLY)
@@ -113,6 +117,7 @@ public final class MirrorDelivery implements Delivery {
      * What the next delivery takes over after a failure.
      *
      * @param unacknowledged the keys for which a writer has waited, and whose delivery has not succeeded since
+     * @param isInBacklog whether it still sends the changes that the last holder of the lease has left
      */
     private record Memory(
             KnownNames names,
@@ -123,6 +128,7 @@ public final class MirrorDelivery implements Delivery {
             DeliveryTurns turns,
             AtomicBoolean hasWriters,
             UnansweredKeys unanswered,
+            AtomicBoolean isInBacklog,
             Set<String> unacknowledged) {}
 
     /** The delivery closes the site. */
@@ -160,6 +166,7 @@ public final class MirrorDelivery implements Delivery {
                         new DeliveryTurns(link.clock()),
                         new AtomicBoolean(),
                         new UnansweredKeys(link.clock()),
+                        new AtomicBoolean(!position.isAtStart()),
                         Collections.newSetFromMap(CacheBuilder.newBuilder()
                                 .maximumSize(MOST_SENT_EARLY)
                                 .<String, Boolean>build()
@@ -224,6 +231,10 @@ public final class MirrorDelivery implements Delivery {
 
     private UnansweredKeys unanswered() {
         return Objects.requireNonNull(memory).unanswered;
+    }
+
+    private AtomicBoolean isInBacklog() {
+        return Objects.requireNonNull(memory).isInBacklog;
     }
 
     private Set<String> unacknowledged() {
@@ -309,10 +320,15 @@ public final class MirrorDelivery implements Delivery {
     public void afterChanges(boolean hasPassedAllFiles, boolean hasFailedKeys) throws IOException {
         if (isCaughtUp.getAsBoolean()) {
             settled = ticked;
+            isInBacklog().set(false);
         }
         turns().toKeepIndex(() -> index().afterChanges(means, hasPassedAllFiles));
         if (hasWriters()) {
             names().learn(site);
+            if (guard.lastStep().filter(step -> step <= awaitedStep.get()).isPresent()) {
+                // The index stays below the present step, and no further page may come to end it.
+                guard.advance();
+            }
         }
         guard.tell(hasPassedAllFiles, hasFailedKeys, index().isWhole());
     }
@@ -360,6 +376,7 @@ public final class MirrorDelivery implements Delivery {
     /** Without the index, a restore would take the result of a late request for a change that is newer than the acknowledged one. */
     private void awaitIndex(String key, long lateStep) throws IOException {
         long untilNanos = link.clock().after(INDEXED_WITHIN);
+        awaitedStep.accumulateAndGet(lateStep, Math::max);
         while (!index().requestProof(key, lateStep)) {
             if (isClosed || link.clock().isDue(untilNanos)) {
                 throw new TargetDownException("the index of the backup does not have the change yet");
@@ -403,6 +420,10 @@ public final class MirrorDelivery implements Delivery {
     private Sent send(Change change) throws IOException {
         String key = change.key();
         boolean deletes = options.deletes() && !keepsCopy(change);
+        if (hasWriters() && isInBacklog().get()) {
+            unanswered().addInherited(key, guard.mark().step() - 1);
+        }
+        long unansweredBefore = site.unansweredWrites();
         try (Transfer transfer = new Transfer()) {
             KeyCopy.Result result = new KeyCopy(
                             source,
@@ -417,6 +438,9 @@ public final class MirrorDelivery implements Delivery {
                             transfer,
                             owner.isPresent())
                     .run(key);
+            if (hasWriters() && site.unansweredWrites() > unansweredBefore) {
+                unanswered().add(key, guard.mark().step());
+            }
             Optional<IndexLine> line = lineOf(key, result);
             line.ifPresent(this::record);
             unacknowledged().remove(key);

@@ -8,7 +8,7 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * The keys whose delivery has broken off. The target may still apply such a request after a later change, and no condition prevents that
+ * The keys for which a request has got no answer. The target may still apply such a request after a later change, and no condition prevents that
  * if the key is again as the request expects it. So the mirror looks at these keys again, after pauses that double. Thread-safe.
  */
 final class UnansweredKeys {
@@ -35,6 +35,11 @@ final class UnansweredKeys {
     /** @param step is not below that of the request */
     void add(String key, long step) {
         byKey.put(key, new Doubt(step, FIRST_PAUSE, clock.after(FIRST_PAUSE)));
+    }
+
+    /** The last holder of the lease may have had a request for this key under way. It gets only one look, because each deploy has such keys. */
+    void addInherited(String key, long step) {
+        byKey.putIfAbsent(key, new Doubt(step, LAST_PAUSE, clock.after(FIRST_PAUSE)));
     }
 
     /** The highest step that a late copy of this key can have. */

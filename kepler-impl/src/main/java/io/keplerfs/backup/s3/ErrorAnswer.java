@@ -98,6 +98,11 @@ final class ErrorAnswer extends IOException {
     }
 
     /** Garage reports a name that its database LMDB cannot hold as an outage. Only the message tells the two apart. */
+    /** A proxy may give up while the server goes on. Only the request to slow down says that nothing was done. */
+    boolean leavesOutcomeOpen() {
+        return isPassing() && status / 100 != 4 && !is("SlowDown");
+    }
+
     private boolean isNameTooLong() {
         return document.text("Message").orElse("").contains("MDB_BAD_VALSIZE");
     }

@@ -30,6 +30,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.TreeMap;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
@@ -73,6 +74,8 @@ final class S3Sender {
     private final S3Address address;
     private final String site;
     private final Duration stall;
+
+    private final AtomicLong unansweredWrites = new AtomicLong();
 
     private volatile String region;
     private volatile String server = "";
@@ -193,8 +196,16 @@ final class S3Sender {
         } catch (InterruptedIOException closing) {
             throw closing;
         } catch (IOException failure) {
+            if (request.isWrite() && (!(failure instanceof ErrorAnswer error) || error.leavesOutcomeOpen())) {
+                unansweredWrites.incrementAndGet();
+            }
             throw new FailedAttempt(failure, key);
         }
+    }
+
+    /** See {@link io.keplerfs.backup.site.Site#unansweredWrites}. */
+    long unansweredWrites() {
+        return unansweredWrites.get();
     }
 
     /** The server or the way to it has failed, and not the source of the body or of the credentials. */

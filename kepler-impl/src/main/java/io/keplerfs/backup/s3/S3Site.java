@@ -524,6 +524,11 @@ public final class S3Site implements Site {
     @Override
     public void close() {}
 
+    @Override
+    public long unansweredWrites() {
+        return sender.unansweredWrites();
+    }
+
     private String name(String key, String etag) {
         return etag.startsWith(ESCAPED) ? EscapedNames.of(key, folder) : key;
     }

@@ -88,6 +88,10 @@ record SiteRequest(String method, String name, Map<String, String> parameters, M
         return withBody(Body.of(bytes), Hashing.md5().hashBytes(bytes));
     }
 
+    boolean isWrite() {
+        return !method.equals("GET") && !method.equals("HEAD");
+    }
+
     /** Whether it asks for a server-side copy. */
     boolean copies() {
         return headers.containsKey(COPY_SOURCE);

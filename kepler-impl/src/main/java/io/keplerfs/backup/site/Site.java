@@ -231,6 +231,11 @@ public interface Site extends AutoCloseable {
     @Override
     void close();
 
+    /** Counts the attempts to write whose outcome is unknown. The site may apply one even after its repetition has succeeded. */
+    default long unansweredWrites() {
+        return 0;
+    }
+
     /** One of the listings of a site. */
     interface Listing {
         Page page(Optional<String> next) throws IOException;

@@ -396,6 +396,17 @@ class S3SiteTest implements FollowClock {
     }
 
     @Test
+    void anAttemptThatMayStillHappenIsCountedAlthoughItsRepetitionSucceeds() throws IOException {
+        expect(error(503, "SlowDown"), ok());
+        put("text");
+        assertThat(site.unansweredWrites()).isZero();
+
+        expect(answer(504, ""), exchange -> exchange.close(), ok());
+        put("text");
+        assertThat(site.unansweredWrites()).isEqualTo(2);
+    }
+
+    @Test
     void aFailedUploadIsAborted() {
         expect(answer(200, BEGUN), ok(), error(507, "InsufficientStorage"), answer(204, ""));
 

@@ -135,18 +135,71 @@ class BackupGapsTest {
     void aRestoreNoticesARequestThatTheTargetHasAppliedAfterALaterChange() {
         play(withBackup(false), run -> {
             deleteAfterStalledPut(run);
-            loseAll(run);
-            applyStalledPut(run);
-            run.offsite().isDown = false;
-            BackupScenes scenes = new BackupScenes(run);
-            Instance next = scenes.startEmpty(3).get(0);
-            run.world.pass(Duration.ofMinutes(4));
+            assertRestoreRefusesLatePut(run);
+        });
+    }
 
-            assertThat(next.isReady()).isFalse();
-            assertThat(next.askForHealth().reason())
-                    .contains("(late): the target has a copy of a file that was deleted");
-            run.offsite().ask(target -> target.bucket(World.BUCKET).delete("late"));
-            scenes.awaitRestore();
+    private static void assertRestoreRefusesLatePut(PlatformRun run) {
+        loseAll(run);
+        applyStalledPut(run);
+        run.offsite().isDown = false;
+        BackupScenes scenes = new BackupScenes(run);
+        Instance next = scenes.startEmpty(3).get(0);
+        run.world.pass(Duration.ofMinutes(4));
+
+        assertThat(next.isReady()).isFalse();
+        assertThat(next.askForHealth().reason()).contains("(late): the target has a copy of a file that was deleted");
+        run.offsite().ask(target -> target.bucket(World.BUCKET).delete("late"));
+        scenes.awaitRestore();
+    }
+
+    @Test
+    void aRestoreNoticesTheFirstAttemptOfARepeatedRequest() {
+        play(withBackup(false), run -> {
+            run.offsite().doubled.add("late");
+            run.offsite().isDoubledBySender = true;
+            done(run, bucket -> bucket.putAsync("late", new byte[1]));
+            done(run, bucket -> bucket.deleteAsync("late").thenRun(() -> run.offsite().isDown = true));
+            assertRestoreRefusesLatePut(run);
+        });
+    }
+
+    @Test
+    void aRestoreNoticesALateRequestOfWhichNoMirrorKnowsAlthoughTheBucketHasBeenQuiet() {
+        play(withBackup(false), run -> {
+            run.world.pass(Duration.ofSeconds(10));
+            run.offsite().doubled.add("late");
+            done(run, bucket -> bucket.putAsync("late", new byte[1]));
+            done(run, bucket -> bucket.deleteAsync("late"));
+            run.world.pass(Duration.ofSeconds(3));
+            assertRestoreRefusesLatePut(run);
+        });
+    }
+
+    @Test
+    void aRestoreNoticesALateRequestOfAnInstanceThatHasStopped() {
+        play(withBackup(false), run -> {
+            run.offsite().stalled.add("late");
+            assertThat(failureOf(run, any(run), bucket -> bucket.putAsync("late", new byte[1], HASTY)))
+                    .containsInstanceOf(IndeterminateException.class);
+            Instance sender = run.offsite().requests.stream()
+                    .filter(request -> request.isWrite() && request.key().equals("late"))
+                    .findFirst()
+                    .orElseThrow()
+                    .sender();
+            Instance other = run.platform.wanted().stream()
+                    .filter(instance -> !instance.equals(sender))
+                    .findFirst()
+                    .orElseThrow();
+            run.platform.loseMachine(sender);
+            run.offsite().stalled.clear();
+            run.world.pass(Duration.ofSeconds(20));
+            assertThat(failureOf(
+                            run,
+                            other,
+                            bucket -> bucket.deleteAsync("late").thenRun(() -> run.offsite().isDown = true)))
+                    .isEmpty();
+            assertRestoreRefusesLatePut(run);
         });
     }
 

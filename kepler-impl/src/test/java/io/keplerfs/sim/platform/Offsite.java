@@ -75,6 +75,12 @@ final class Offsite {
     /** The copies whose writes get no answer. The first of them happens at {@link #applyLateWrites}. */
     final Set<String> stalled = new HashSet<>();
 
+    /** The copies whose next write happens now, and again at {@link #applyLateWrites}. */
+    final Set<String> doubled = new HashSet<>();
+
+    /** Whether the sender has repeated such a write itself, and so knows of it. */
+    boolean isDoubledBySender;
+
     /** The prefix of the target, for the sites that are opened from now on. */
     String prefix = "";
 
@@ -82,6 +88,7 @@ final class Offsite {
     boolean refusesKey;
 
     private final Map<String, Callable<?>> lateWrites = new TreeMap<>();
+    private long unansweredWrites;
     private final World world;
     private final WholeNode node;
 
@@ -141,6 +148,8 @@ final class Offsite {
                     // No key of a KeplerFS target is safe from removing versions, and the warning would hide others.
                     if (method.getName().equals("adviceIfKeyRemovesVersions")) {
                         return Optional.empty();
+                    } else if (method.getName().equals("unansweredWrites")) {
+                        return unansweredWrites;
                     } else if (method.getName().equals("openSmall")) {
                         return InvocationHandler.invokeDefault(self, method, arguments);
                     } else if (method.getExceptionTypes().length > 0) {
@@ -149,6 +158,9 @@ final class Offsite {
                         if (request.isWrite() && stalled.contains(request.key)) {
                             lateWrites.putIfAbsent(request.key, () -> method.invoke(site, arguments));
                             throw new UnavailableException("the target does not answer");
+                        } else if (request.isWrite() && doubled.remove(request.key)) {
+                            lateWrites.put(request.key, () -> method.invoke(site, arguments));
+                            unansweredWrites += isDoubledBySender ? 1 : 0;
                         }
                     }
                     if (method.getName().equals("stat")
