@@ -1,5 +1,9 @@
 package io.keplerfs.sdk;
 
+import software.amazon.awssdk.core.interceptor.ExecutionInterceptor;
+import software.amazon.awssdk.core.interceptor.ExecutionAttributes;
+import software.amazon.awssdk.core.interceptor.Context;
+import java.util.concurrent.atomic.AtomicInteger;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -136,14 +140,24 @@ class SdkOnTestClusterTest {
     }
 
     @Test
-    void theSdkRepeatsAPutWhoseAnswerIsLost(KeplerTestCluster cluster) throws Exception {
+    void theSdkRepeatsAPutWhoseAnswerIsLostAndStoresOneVersion(KeplerTestCluster cluster) throws Exception {
         cluster.cluster().createBucket("kept", BucketSettings.DEFAULTS.withVersioning(BucketSettings.Versioning.ON));
-        try (S3Client client = at(cluster.s3(), S3Client.builder()).build()) {
+        AtomicInteger attempts = new AtomicInteger();
+        ExecutionInterceptor counter = new ExecutionInterceptor() {
+            @Override
+            public void beforeTransmission(Context.BeforeTransmission context, ExecutionAttributes attributes) {
+                attempts.incrementAndGet();
+            }
+        };
+        try (S3Client client = at(cluster.s3(), S3Client.builder())
+                .overrideConfiguration(configuration -> configuration.addExecutionInterceptor(counter))
+                .build()) {
             cluster.loseNextAnswer();
 
             client.putObject(put -> put.bucket("kept").key("a"), RequestBody.fromString("a"));
         }
-        assertThat(cluster.cluster().bucket("kept").versions().list("a")).hasSize(2);
+        assertThat(attempts).hasValue(2);
+        assertThat(cluster.cluster().bucket("kept").versions().list("a")).hasSize(1);
     }
 
     @Test
