@@ -183,11 +183,13 @@ class StatementStepsTest {
                     wipes.create();
                     wipes.beginPass();
                     wipes.forget(1);
+                    WipeTable.forgetAll(t.sql());
                     wipes.demandPass();
                 }),
                 flat("find out whether values are live", t -> {
                     t.tables().wipes().liveBytes(new LogEntry.Accepted(key, BALLOT, VALUE), LogSpan.NONE);
                     t.tables().wipes().liveBytes(new LogEntry.Fast(key, LARGE_UPLOAD, BALLOT, VALUE), LogSpan.NONE);
+                    t.tables().values().liveBytes(new LogEntry.Content(key, ByteBuffer.wrap(VALUE)), LogSpan.NONE);
                 }),
                 flat("set a register aside", t -> t.setAsideRegister(key)),
                 flat("a page of rows set aside", t -> t.setAsideAfter(file("aside/", late), PAGE)),
