@@ -106,6 +106,9 @@ class ConsoleFiguresStoriesTest {
             apart.pass(Duration.ofMillis(100));
             repair = watched.snapshot().repair();
             leftBytes.add(repair.leftBytes());
+            assertThat(repair.leftBytes() + repair.work().doneBytes())
+                    .as("the total")
+                    .isLessThanOrEqualTo(FILE_BYTES);
         } while (!repair.isComplete());
 
         assertThat(leftBytes).contains((long) FILE_BYTES).allMatch(left -> left <= FILE_BYTES);

@@ -15,6 +15,8 @@ import org.jspecify.annotations.Nullable;
 
 /** Tells which copies this node lacks, owes and sends, for people who watch. It changes nothing. Confined to the loop. */
 public final class CopyReporter {
+    private static final Sums NO_COPIES = new Sums(NodeReport.Queued.NONE, NodeReport.Queued.NONE, false);
+
     /** Summing up a long queue takes a while. It gets a tenth of the time at most, however many nodes ask. */
     private static final int PAUSE_PER_READ = 10;
 
@@ -69,7 +71,7 @@ public final class CopyReporter {
 
     private CompletableFuture<Sums> sums() {
         if (Backlog.copies(node.queue().counts().backlog()) == 0) {
-            return CompletableFuture.completedFuture(new Sums(NodeReport.Queued.NONE, NodeReport.Queued.NONE, false));
+            return CompletableFuture.completedFuture(NO_COPIES);
         }
         Loop loop = node.loop();
         long began = loop.nanoTime();
@@ -88,10 +90,13 @@ public final class CopyReporter {
             List<Backlog> moves = tables.backlogOf(ChunkHandoff.MOVE);
             List<Backlog> hints = tables.backlogOf(ChunkHandoff.CHUNK);
             long all = Backlog.copies(moves) + Backlog.copies(hints);
-            return new Sums(
-                    NodeReport.Queued.of(moves, movedBytes),
-                    NodeReport.Queued.of(hints, hintedBytes),
-                    2 * tables.copiesQueued(Set.of(node.self()), all) > all);
+            // An empty queue does not tell whose copies it has made.
+            return all == 0
+                    ? NO_COPIES
+                    : new Sums(
+                            NodeReport.Queued.of(moves, movedBytes),
+                            NodeReport.Queued.of(hints, hintedBytes),
+                            2 * tables.copiesQueued(Set.of(node.self()), all) > all);
         });
     }
 }
