@@ -1,7 +1,6 @@
 package io.keplerfs.cluster.view;
 
 import io.keplerfs.base.async.Loop;
-import io.keplerfs.spi.Store;
 import io.keplerfs.values.NodeId;
 import java.time.Duration;
 import java.util.List;
@@ -9,6 +8,7 @@ import java.util.Map;
 import java.util.OptionalLong;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.LongPredicate;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -26,12 +26,11 @@ final class TransferPace {
     private static final Logger log = LoggerFactory.getLogger(TransferPace.class);
 
     private final Loop loop;
-    private final Store store;
     private final RegisterTransfer.Limit limit;
     private final Map<Long, CompletableFuture<Void>> waiting = new TreeMap<>();
     private long waits;
     private boolean isLimited;
-    private boolean leavesRoom;
+    private LongPredicate fits;
     private OptionalLong lacksRoomSinceNanos = OptionalLong.empty();
     private boolean hasHurried;
     private boolean hasLackedRoom;
@@ -39,12 +38,11 @@ final class TransferPace {
 
     /**
      * @param isLimited whether the bandwidth limit applies
-     * @param leavesRoom false if the transfer may use up the disk, because the move cannot be cancelled
+     * @param fits whether the transfer may put so many further bytes on the disk
      */
-    TransferPace(Loop loop, Store store, RegisterTransfer.Limit limit, boolean isLimited, boolean leavesRoom) {
-        this.leavesRoom = leavesRoom;
+    TransferPace(Loop loop, RegisterTransfer.Limit limit, boolean isLimited, LongPredicate fits) {
+        this.fits = fits;
         this.loop = loop;
-        this.store = store;
         this.limit = limit;
         this.isLimited = isLimited;
         this.hurryUntilNanos = loop.nanoTime();
@@ -57,7 +55,7 @@ final class TransferPace {
 
     /** Completes on the loop when the disk takes so many bytes. Meanwhile the owners that stay may settle the view alone. */
     CompletableFuture<Void> room(long bytes) {
-        if (!leavesRoom || store.usage().hasRoomForNew(bytes)) {
+        if (fits.test(bytes)) {
             lacksRoomSinceNanos = OptionalLong.empty();
             return CompletableFuture.completedFuture(null);
         }
@@ -107,7 +105,7 @@ final class TransferPace {
     /** Lets all that waits find out that the stage has ended. */
     void end() {
         isLimited = false;
-        leavesRoom = false;
+        fits = bytes -> true;
         wakeUp();
     }
 

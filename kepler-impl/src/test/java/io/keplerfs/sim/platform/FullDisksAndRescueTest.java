@@ -3,6 +3,7 @@ package io.keplerfs.sim.platform;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.keplerfs.PreconditionFailedException;
+import io.keplerfs.sim.Seeds;
 import io.keplerfs.sim.platform.PlatformPlan.Step;
 import io.keplerfs.values.NodeId;
 import java.time.Duration;
@@ -140,15 +141,52 @@ class FullDisksAndRescueTest {
         PlatformRun.check(largerDisk());
     }
 
+    /** Variant 4 needs a seed in which the first stop comes before the full nodes give up their surplus. The next test has the other order. */
     @ParameterizedTest
-    @CsvSource({"true, 3, 2", "true, 3, 4", "false, 3, 2", "false, 3, 4", "true, 5, 2", "false, 5, 2"})
-    void aDeployReplacesAllFullDisks(boolean isLasting, int instances, int variant) {
-        PlatformPlan plan = new PlatformPlan(1, Step.of(Scene.LARGER_DISK, variant));
+    @CsvSource({"true, 3, 2, 1", "true, 3, 4, 5", "false, 3, 2, 1", "false, 3, 4, 5", "true, 5, 2, 1", "false, 5, 2, 1"
+    })
+    void aDeployReplacesAllFullDisks(boolean isLasting, int instances, int variant, long seed) {
+        PlatformPlan plan = new PlatformPlan(seed, Step.of(Scene.LARGER_DISK, variant));
         plan.statesDisks = true;
         plan.keepsDisks = isLasting;
         plan.instances = instances;
 
         assertThat(PlatformRun.check(plan).world.counts).doesNotContainKey("beyond the limit");
+    }
+
+    @Test
+    void aDeployThatOtherProgramsLeaveNoByteForGoesOnAfterTheRemedyOfTheManual() {
+        PlatformPlan plan = new PlatformPlan(1);
+        plan.statesDisks = true;
+        plan.keepsDisks = true;
+
+        PlatformRun.check(plan, run -> {
+            fillNearly(run, 0);
+            Instance first = run.platform.wanted().get(0);
+            run.platform.wanted().forEach(full -> full.volume().fillUp());
+            run.judge.require(run.platform.start()::isReady, Duration.ofMinutes(1), "the deploy does not begin");
+            run.world.pass(Duration.ofMinutes(1));
+            run.platform.stop(first);
+            run.world.pass(PlatformPlan.FULL_GRACE);
+            Instance larger = run.platform.start(null, true);
+            run.world.pass(Duration.ofSeconds(40));
+            assertThat(larger.isReady()).isFalse();
+            assertThat(run.story()).contains("is cancelled");
+
+            run.platform.limitsDisks = false;
+            run.platform.stop(larger);
+            run.world.becomesTrue(() -> !larger.isUp(), PlatformPlan.FULL_GRACE);
+
+            run.judge.require(run.platform.start(null, true)::isReady, Duration.ofMinutes(3), "the deploy stands");
+        });
+    }
+
+    /** Two full disks cancel a drain. The replacement gives them some new partitions, whose registers fit only into the room for copies. */
+    @Test
+    void fullOwnersThatGainPartitionsDoNotCancelTheDeploy() {
+        PlatformRun run = PlatformRun.check(PlatformPlan.drawWithDisks(202701080018L));
+
+        Seeds.expectReached(() -> assertThat(run.story()).contains("is cancelled"));
     }
 
     @Test
