@@ -45,7 +45,7 @@ import java.util.function.Function;
  * Restores a lost bucket from one of its mirrors, and adopts its copies. It never forces an adoption, so no copy is given up.
  * {@link RecoveryMarks} says what it does in each stage.
  *
- * @param restored collects the buckets that clients may use, although single files may have failed
+ * @param restored collects the buckets that clients may use
  * @param adopted collects the names of the bucket and the target of each adoption, which also resumes their mirror
  */
 record BucketRecovery(
@@ -310,23 +310,14 @@ record BucketRecovery(
                             + "'. Otherwise move these files to other keys, or replace each with 'kepler mirror restore "
                             + target + " " + bucket + "/KEY --overwrite', or give up their backup with "
                             + adoption(bucket, target) + " --force'");
-        } else if (!hasFailed || lacksOnlySingleFiles(report)) {
+        } else if (!hasFailed) {
             restored.add(bucket);
         }
         if (hasFailed) {
             throw new PreconditionFailedException(
-                    "the restore is incomplete, so the bucket gets no quota, mirror or webhook yet. "
-                            + (restored.contains(bucket)
-                                    ? ComparisonText.howToFetch(bucket, target)
-                                    : "Remove the cause, and repeat this command")
+                    "the restore is incomplete, so the bucket gets no quota, mirror or webhook yet. Remove the cause, and repeat this command"
                             + ". To give up what is missing, run " + adoption(bucket, target) + " --force'");
         }
-    }
-
-    /** Once clients may come, only single keys can be fetched. That is no remedy for an outdated key file or a target that went down. */
-    private static boolean lacksOnlySingleFiles(MirrorCopy.Report report) {
-        long present = report.count(Outcome.RESTORED) + report.count(Outcome.EQUAL);
-        return present > 0 && report.count(Outcome.FAILED) <= Math.min(present, MAX_NAMED_FILES);
     }
 
     private static Optional<Action> actionOfRestored(Finding one) {

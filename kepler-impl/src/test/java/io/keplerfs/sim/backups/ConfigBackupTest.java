@@ -134,11 +134,12 @@ class ConfigBackupTest {
             SavedConfig saved = story.export(story.old);
             assertThat(subjects(story.apply(saved, RESTORE), Action.FAIL))
                     .containsExactly("file photos/b", "files of photos");
-            assertThat(story.fresh.admin().accessKeys().list()).hasSize(3);
+            assertThat(story.fresh.admin().accessKeys().list()).isEmpty();
             assertThat(story.copy(story.fresh).owner().orElseThrow().createdAt())
                     .isEqualTo(story.old.bucketInfo("photos").createdAt());
             story.copy(story.fresh).adopt(true, any -> {});
             assertThat(subjects(story.apply(saved, RESTORE), Action.ADD)).contains("mirror of photos to offsite");
+            assertThat(story.fresh.admin().accessKeys().list()).hasSize(3);
         });
     }
 
@@ -394,9 +395,9 @@ class ConfigBackupTest {
     @Test
     void onceClientsHaveComeARepetitionWritesNoFile() {
         tell(16, story -> {
-            story.offsite.bucket("photos").delete("b");
             SavedConfig saved = story.export(story.old);
-            story.apply(saved, RESTORE);
+            story.copy(story.fresh).restore(MirrorCopy.RestoreOptions.defaults(), any -> {});
+            story.apply(saved, PLAIN);
             story.clusters.pause(Duration.ofMinutes(5));
             story.fresh.bucket("photos").delete("a");
             story.fresh.bucket("photos").put("c/d", new byte[9]);
@@ -404,7 +405,7 @@ class ConfigBackupTest {
             List<Difference> again = story.apply(saved, RESTORE);
             assertThat(story.fresh.bucket("photos").find("a")).isEmpty();
             assertThat(subjects(again, Action.WAIT))
-                    .containsExactlyInAnyOrder("file photos/a", "file photos/b", "file photos/c/d", "bucket photos");
+                    .containsExactlyInAnyOrder("file photos/a", "file photos/c/d", "bucket photos");
             assertThat(again.toString()).doesNotContain("--overwrite", "it was not restored");
             story.copy(story.fresh).adopt(true, any -> {});
             assertThat(story.apply(saved, RESTORE)).noneMatch(Difference::needsALook);
@@ -534,7 +535,7 @@ class ConfigBackupTest {
 
     @ParameterizedTest
     @ValueSource(ints = {1, 4})
-    void aBucketStaysClosedAndRestoringIfMostFilesHaveFailed(int encrypted) {
+    void aBucketStaysClosedAndRestoringIfAnyFileHasFailed(int encrypted) {
         tell(23, story -> {
             story.old.admin().quotas().set("photos", Quota.NONE);
             BucketSettings unencrypted = story.old.bucketInfo("photos").settings();
@@ -548,9 +549,8 @@ class ConfigBackupTest {
             SavedConfig saved = story.export(story.old);
             saved.apply(keyless, RESTORE, any -> {});
 
-            boolean haveMostFailed = encrypted > FILES.size();
-            assertThat(keyless.admin().accessKeys().list().isEmpty()).isEqualTo(haveMostFailed);
-            assertThat(subjects(saved.apply(keyless, RESTORE, any -> {}), haveMostFailed ? Action.FAIL : Action.WAIT))
+            assertThat(keyless.admin().accessKeys().list()).isEmpty();
+            assertThat(subjects(saved.apply(keyless, RESTORE, any -> {}), Action.FAIL))
                     .contains("file photos/z0");
         });
     }
