@@ -7,14 +7,25 @@ import io.keplerfs.KeplerCluster;
 import io.keplerfs.KeplerNode;
 import io.keplerfs.junit.KeplerTestCluster;
 import io.keplerfs.text.ReleaseName;
+import java.security.Principal;
 import java.time.Duration;
+import java.util.List;
 import java.util.Map;
 import java.util.UUID;
 import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.springframework.boot.actuate.endpoint.InvocationContext;
+import org.springframework.boot.actuate.endpoint.SecurityContext;
 import org.springframework.boot.actuate.endpoint.annotation.Endpoint;
+import org.springframework.boot.actuate.endpoint.invoke.OperationInvokerAdvisor;
+import org.springframework.boot.actuate.endpoint.invoke.convert.ConversionServiceParameterValueMapper;
+import org.springframework.boot.actuate.endpoint.web.EndpointMediaTypes;
 import org.springframework.boot.actuate.endpoint.web.WebEndpointResponse;
+import org.springframework.boot.actuate.endpoint.web.annotation.WebEndpointDiscoverer;
 
 /** Calls the endpoint directly. The project spring-start calls it over HTTP and JMX, with both versions of Spring Boot. */
 class KeplerEndpointTest {
@@ -92,6 +103,51 @@ class KeplerEndpointTest {
             await().atMost(Duration.ofMinutes(2))
                     .until(() -> cluster.admin().views().status().members().size() == 1);
         }
+    }
+
+    private record Caller(@Nullable String role) implements SecurityContext {
+        @Override
+        public @Nullable Principal getPrincipal() {
+            return role == null ? null : () -> "somebody";
+        }
+
+        @Override
+        public boolean isUserInRole(String wanted) {
+            return wanted.equals(role);
+        }
+    }
+
+    @ParameterizedTest
+    @CsvSource({"OPERATOR, , false", "OPERATOR, USER, false", "'ADMIN,OPERATOR', OPERATOR, true", "'', , true"})
+    void withRolesEveryOperationNeedsOneOfThem(String roles, @Nullable String role, boolean isAllowed) {
+        Applications.inMemory()
+                .withPropertyValues("management.endpoint.kepler.roles=" + roles)
+                .run(context -> {
+                    assertThat(context.getBean(KeplerNode.class).awaitReady(Applications.PATIENCE))
+                            .isTrue();
+                    WebEndpointDiscoverer actuator = new WebEndpointDiscoverer(
+                            context.getSourceApplicationContext(),
+                            new ConversionServiceParameterValueMapper(),
+                            EndpointMediaTypes.DEFAULT,
+                            List.of(),
+                            List.of(),
+                            context.getBeansOfType(OperationInvokerAdvisor.class)
+                                    .values(),
+                            List.of(),
+                            List.of());
+                    InvocationContext call = new InvocationContext(
+                            new Caller(role), Map.of("topic", "upgrade", "name", "documents", "action", "hold"));
+
+                    assertThat(actuator.getEndpoints().stream().flatMap(endpoint -> endpoint.getOperations().stream()))
+                            .map(operation -> ((WebEndpointResponse<?>) operation.invoke(call)).getStatus())
+                            .hasSize(4)
+                            .allMatch(status -> (status != 403) == isAllowed);
+                    assertThat(context.getBean(KeplerEndpoint.class)
+                                    .show("upgrade")
+                                    .getBody())
+                            .asString()
+                            .contains("held=" + isAllowed);
+                });
     }
 
     @Test
