@@ -85,6 +85,11 @@ record HealthService(
             if (!own.ready() || isCandidate) {
                 return completedFuture(Optional.of(own.reason()));
             }
+            // A rollout that went on could end one of two clusters with its disks.
+            Optional<String> merge = mergeAdvice.get();
+            if (merge.isPresent()) {
+                return completedFuture(merge);
+            }
             return views.ownsData()
                     ? calls.probe(loop, redundancy::unfinishedWork, () -> Optional.of(calls.whyCutOff()))
                     : completedFuture(Optional.empty());

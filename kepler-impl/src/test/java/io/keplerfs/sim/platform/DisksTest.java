@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.keplerfs.sim.Seeds;
 import io.keplerfs.sim.platform.PlatformPlan.Step;
+import io.keplerfs.sim.whole.World;
 import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.Tag;
@@ -221,6 +222,55 @@ class DisksTest {
     void temporaryDisksBeginAgainOnlyAfterThePrintedStatement() {
         assertThat(PlatformRun.check(plan(false, Step.of(Scene.RECREATE, 3))).story())
                 .contains("WARN the last owner stops, and its disk is temporary");
+    }
+
+    /** The rollout would otherwise end one of the clusters with its disks. */
+    @Test
+    void twoClustersWithFilesStopARolloutUntilTheyHaveMerged() {
+        PlatformRun.check(plan(true), run -> {
+            run.traffic.pause();
+            run.world.mergeOperator.isOnDuty = false;
+            Instance founder = startOnEmptiedTable(run);
+            run.judge.require(founder::isReady, Duration.ofMinutes(1), "the empty instance does not get ready");
+            founder.await(founder.serve(cluster -> cluster.bucket(World.BUCKET).putAsync("apart", new byte[1])));
+            run.world.pass(Duration.ofSeconds(40));
+            assertThat(run.judge.isSplit()).isTrue();
+
+            Instance next = run.platform.start();
+
+            assertThat(run.world.becomesTrue(next::isReady, Duration.ofMinutes(1)))
+                    .isFalse();
+            assertThat(next.describe()).contains("kepler merge");
+            assertThat(founder.isReady()).isTrue();
+            run.world.mergeOperator.isOnDuty = true;
+            run.judge.require(next::isReady, Duration.ofMinutes(3), "the merge does not let the rollout go on");
+        });
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void theLeaseOfABackupLeadsToTheClusterThatAnEmptiedTableHasForgotten(boolean isLasting) {
+        PlatformPlan plan = plan(isLasting);
+        plan.hasBackup = true;
+
+        PlatformRun run = PlatformRun.check(
+                plan,
+                running -> running.judge.require(
+                        startOnEmptiedTable(running)::isReady, Duration.ofMinutes(1), "the instance waits"));
+
+        assertThat(run.world.counts).containsEntry("founding", 1L);
+    }
+
+    /** Returns a new instance that has had five seconds without the row of any member. */
+    private static Instance startOnEmptiedTable(PlatformRun run) {
+        List<Instance> members = run.platform.wanted();
+        run.world.pass(Duration.ofSeconds(10));
+        run.platform.database.empty();
+        run.judge.isTableBlank = true;
+        Instance empty = run.platform.start();
+        run.world.pass(Duration.ofSeconds(5));
+        assertThat(members).noneMatch(member -> run.platform.database.lists(member.gossipAddress()));
+        return empty;
     }
 
     @Test

@@ -53,7 +53,7 @@ final class Judge {
     /** Whether the present scene must log no warning. */
     boolean demandsSilence;
 
-    /** Whether the table has lost its rows so recently that new instances cannot know of the cluster. */
+    /** Whether the table has lost its rows so recently that only a backup can tell new instances of the cluster. */
     boolean isTableBlank;
 
     /** Whether each instance that is killed now returns with its disk, so that not even a fast write may be lost. */
@@ -137,7 +137,7 @@ final class Judge {
         }
         splitEndNanos = Long.MAX_VALUE;
         world.count("second cluster");
-        if (isTableBlank || isFormerClusterBack) {
+        if ((isTableBlank && !run.plan.hasBackup) || isFormerClusterBack) {
             callOperator();
             return;
         }

@@ -447,8 +447,7 @@ final class Pipeline {
         world.becomesTrue(() -> isOver.getAsBoolean() || run.isDatabaseUsable(), Duration.ofMinutes(5));
         judge.require(isOver, READY_WITHIN, "an instance does not get ready");
         if (judge.isSplit()) {
-            // Readiness cannot tell two clusters from one, so a deploy survives a blank table only if it leaves time
-            // for the merge.
+            // A blank table is beyond the fault model. Readiness holds a deploy only once the two clusters have met.
             judge.awaitRest();
         }
         return !isCalledOff();
