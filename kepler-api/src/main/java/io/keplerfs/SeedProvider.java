@@ -32,6 +32,7 @@ public interface SeedProvider {
      *
      * <ul>
      *   <li>Each address stands for one node, which may have crashed. So the node calls up to 64 of them at once.
+     *   <li>A node with data and the autopilot must state the kind of its {@link KeplerOptions.Builder#disks}.
      *   <li>After a call has failed, the node asks once a second, also among members.
      *   <li>While the node is alone and not ready, its health shows the message of an IOException of {@link #seeds}. Keep secrets out of it.
      *   <li>An empty node that expects only itself founds no cluster while another address is silent. So entries must expire.

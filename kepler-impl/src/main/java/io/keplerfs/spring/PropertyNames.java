@@ -38,7 +38,7 @@ final class PropertyNames {
                     "discovery",
                     Discovery.class,
                     "none",
-                    "`jdbc` finds the other nodes through the application's database"),
+                    "`jdbc` finds the other nodes through the application's database. It needs `kepler.disks`"),
             new Own(
                     "discovery-name",
                     String.class,

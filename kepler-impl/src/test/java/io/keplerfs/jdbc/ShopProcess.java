@@ -11,6 +11,7 @@ import ch.qos.logback.core.AppenderBase;
 import io.keplerfs.KeplerNode;
 import io.keplerfs.KeplerOptions;
 import io.keplerfs.cluster.view.ClusterFounding;
+import io.keplerfs.values.Disks;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStreamReader;
@@ -105,6 +106,7 @@ final class ShopProcess {
                 .gossipPort(0)
                 .transferPort(0)
                 .clusterSecret("correct-horse-battery-staple")
+                .disks(Disks.LASTING)
                 .expectedNodes(3)
                 .seedProvider(JdbcSeeds.of(pool.source(), "shop").withLoopback())
                 .build());

@@ -64,6 +64,7 @@ class FileMoveIT {
                 "kepler.discovery-name=shop",
                 "kepler.discovery-create-table=true",
                 "kepler.discovery-loopback=true",
+                "kepler.disks=lasting",
                 "kepler.expected-nodes=3",
                 "kepler.cluster-secret=" + SECRET,
                 "kepler.gossip-port=0",

@@ -26,6 +26,8 @@ import org.h2.jdbcx.JdbcDataSource;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.springframework.asm.ClassWriter;
 import org.springframework.asm.Opcodes;
 import org.springframework.beans.factory.ObjectProvider;
@@ -43,6 +45,10 @@ class JdbcDiscoveryTest {
     Path home;
 
     private ApplicationContextRunner withoutDatabase(String directory) {
+        return withoutDisks(directory).withPropertyValues("kepler.disks=lasting");
+    }
+
+    private ApplicationContextRunner withoutDisks(String directory) {
         return Applications.plain()
                 .withPropertyValues(
                         "spring.application.name=shop",
@@ -82,6 +88,29 @@ class JdbcDiscoveryTest {
                 .run(context -> assertThat(
                                 context.getBean(KeplerNode.class).health().ready())
                         .isTrue());
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "enabled=true, false",
+        "disks=lasting, true",
+        "autopilot=false, true",
+        "owns-data=false, true",
+        "discovery-loopback=false, true"
+    })
+    void anOwnerThatUsesDiscoveryStartsOnlyIfItKnowsItsDisks(String property, boolean starts) {
+        withoutDisks("a")
+                .withBean(JdbcConnectionPool.class, () -> JdbcConnectionPool.create(url, "", ""))
+                .withPropertyValues("kepler." + property)
+                .run(context -> {
+                    if (starts) {
+                        assertThat(context).hasNotFailed();
+                    } else {
+                        assertThat(context).hasFailed();
+                        assertThat(Applications.analysis(context.getStartupFailure()))
+                                .contains("Set kepler.disks to lasting or temporary");
+                    }
+                });
     }
 
     /** Makes Spring Boot treat the bean "migration" as it treats Flyway. */

@@ -90,7 +90,7 @@ final class Instance extends WholeNode {
             settings.disks(run.plan.disks())
                     .backup(run.plan.hasBackup ? Offsite.TARGET.name() : KeplerOptions.NO_BACKUP);
         } else {
-            settings.expectedNodes(run.plan.expectedNodes);
+            settings.disks(run.plan.disks()).expectedNodes(run.plan.expectedNodes);
         }
         if (run.plan.onlyLeaves) {
             settings.onShutdown(OnShutdown.LEAVE);

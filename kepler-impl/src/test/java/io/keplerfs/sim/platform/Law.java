@@ -3,7 +3,7 @@ package io.keplerfs.sim.platform;
 /**
  * What a cluster promises to a platform. Messages count the laws from 1.
  *
- * <p>The laws leave out the known limitations L23 to L25. They excuse only an outage (docs/guarantees.md#two-owners-down), a killed
+ * <p>The laws leave out the known limitations L23 and L24. They excuse only an outage (docs/guarantees.md#two-owners-down), a killed
  * majority (docs/guarantees.md#two-disks-lost), the fast writes of a killed instance (docs/guarantees.md#fast-writes), and two clusters
  * that have yet to merge (docs/guarantees.md#suspending-events).
  */

@@ -60,7 +60,7 @@ final class PlatformPlan {
 
     int expectedNodes = 3;
     int instances = 3;
-    /** Whether the application states the kind of its disks, instead of the expected nodes. Otherwise they count as lasting. */
+    /** Whether the application states the true kind of its disks. Otherwise it states lasting ones, and the expected nodes. */
     boolean statesDisks;
 
     /** Whether the application names a target as its backup. */
@@ -90,7 +90,7 @@ final class PlatformPlan {
     /** The longest delay of a message and of a sync. Long ones stretch a move, so that stops and kills fall into it. */
     int latencyMillis = 1;
 
-    /** Three Spring instances that state only the expected nodes, and whose disks and addresses end with them. */
+    /** Three Spring instances that state lasting disks and the expected nodes, but whose disks and addresses end with them. */
     PlatformPlan(long seed, Step... steps) {
         this.seed = seed;
         this.steps.addAll(List.of(steps));
