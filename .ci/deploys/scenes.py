@@ -192,7 +192,6 @@ def forgotten_volume(cluster):
 def run_pipeline(**colours):
     """Runs the script of the manual. Each argument lists the instances behind the hosts of one colour."""
     script = re.sub(r"(blue|green)-(\d)", lambda host: colours[host[1]][int(host[2]) - 1].address, (BUILT / "shrink.sh").read_text())
-    script = script.replace(":9090", ":8080")  # These instances have no management port.
     return subprocess.run(["timeout", "300", "sh", "-c", script], capture_output=True, text=True, env=dict(os.environ, no_proxy="*"))
 
 
