@@ -21,7 +21,9 @@ set "kepler_command=%~1"
 if not defined kepler_command set "kepler_command=help"
 rem After an option, any command may follow.
 if "%kepler_command:~0,1%"=="-" set "kepler_command=node"
-for %%c in (node demo bench rebuild put get sync cat import) do if "%kepler_command%"=="%%c" set kepler_options="@%kepler_root%\conf\kepler.options"
+for %%c in (node demo bench rebuild import) do if "%kepler_command%"=="%%c" set kepler_options="@%kepler_root%\conf\kepler.options"
+rem These often end before the early compilation of a node pays off.
+for %%c in (put get sync cat) do if "%kepler_command%"=="%%c" set kepler_options="@%kepler_root%\conf\kepler.options" -XX:CompileThresholdScaling=4
 for %%c in (mirror config) do if "%kepler_command%"=="%%c" set kepler_options="@%kepler_root%\conf\kepler.options"
 
 rem The JVM refuses two collectors.

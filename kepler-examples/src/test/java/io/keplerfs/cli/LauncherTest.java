@@ -83,6 +83,15 @@ class LauncherTest {
     }
 
     @Test
+    void aTransferCompilesLaterThanANode() throws Exception {
+        String later = "-XX:CompileThresholdScaling=4";
+
+        assertThat(launch(0, "put", "report.pdf", "files/"))
+                .containsSequence("@" + root + "/conf/kepler.options", later);
+        assertThat(launch(0, "node")).doesNotContain(later);
+    }
+
+    @Test
     void theStubOfMacOsLeadsToItsJdk() throws Exception {
         write(directory.resolve("usr/bin/java"), "#!/bin/sh\necho stub\n");
         write(directory.resolve("usr/libexec/java_home"), "#!/bin/sh\necho '" + variables.remove("JAVA_HOME") + "'\n");
