@@ -97,12 +97,12 @@ final class ErrorAnswer extends IOException {
                 && (PASSING.contains(code) || status == 408 || status == 429 || (status >= 500 && status != 501));
     }
 
-    /** Garage reports a name that its database LMDB cannot hold as an outage. Only the message tells the two apart. */
     /** A proxy may give up while the server goes on. Only the request to slow down says that nothing was done. */
     boolean leavesOutcomeOpen() {
         return isPassing() && status / 100 != 4 && !is("SlowDown");
     }
 
+    /** Garage reports a name that its database LMDB cannot hold as an outage. Only the message tells the two apart. */
     private boolean isNameTooLong() {
         return document.text("Message").orElse("").contains("MDB_BAD_VALSIZE");
     }
