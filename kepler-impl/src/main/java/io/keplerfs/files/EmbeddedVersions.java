@@ -162,7 +162,11 @@ record EmbeddedVersions(String bucket, FileServices services, AsyncCalls calls)
                 var removal = new FileChange.Removal(version, WriteCondition.of(options), options.overridesHold());
                 return services.quotas.noted(
                         register,
-                        services.edits.remove(register, write, removal, Terms.of(options, call, call.left())));
+                        services.paths.commitAfter(
+                                register,
+                                Terms.of(options, call, call.left()),
+                                call,
+                                terms -> services.edits.remove(register, write, removal, terms)));
             });
         });
     }

@@ -249,6 +249,29 @@ class BusyFileTest {
         assertThat(content("log.1")).isEqualTo("old;");
     }
 
+    @ParameterizedTest
+    @CsvSource({"OFF", "ON"})
+    void aDeleteEndsTheMoveOfItsFileAndFindsNone(BucketSettings.Versioning versioning) {
+        setVersioning(versioning);
+        claim(KEY);
+
+        assertThat(cluster.await(bucket(3).deleteAsync(KEY, DeleteOptions.defaults())))
+                .isFalse();
+        assertThat(content("log.1")).isEqualTo("old;");
+    }
+
+    @Test
+    void theRemovalOfAVersionEndsItsMoveAndUncoversNoOlderOne() {
+        setVersioning(BucketSettings.Versioning.ON);
+        cluster.put(1, KEY, "older;".getBytes(UTF_8));
+        VersionId source = claim(KEY).source();
+
+        cluster.await(bucket(3).versions().deleteAsync(KEY, source, DeleteOptions.defaults()));
+
+        assertThat(cluster.await(bucket(3).findAsync(KEY))).isEmpty();
+        assertThat(content("log.1")).isEqualTo("old;");
+    }
+
     @Test
     void aRepeatedPutPassesTheQuotaThatItHasFilled() {
         setVersioning(BucketSettings.Versioning.ON);

@@ -197,8 +197,7 @@ public final class FileRules {
         Optional<StoredVersion> file = state.file();
         write.condition().check(state.key, state.value, file);
         if (file.isPresent() && awaitsMove(state, write, file.get())) {
-            return new Refusal(
-                    UnavailableException.inMove(unfinishedMove(file.get().info(state.key))));
+            return inMove(state, file.get());
         }
         Versioning versioning = versioning(state.bucket, history);
         boolean versioned = write.origin().isRestore()
@@ -231,18 +230,27 @@ public final class FileRules {
     }
 
     /**
-     * Whether a put would replace a version that a move has claimed. The move would still bring the old content to its target. Among moves
-     * that wait for each other in a ring, one copy must go first. Below format level 7, most puts do not see the claim anyway.
+     * Whether a put or a delete would replace a version that a move has claimed. The move would still bring the old content to its target.
+     * The last step of a move asks for its claim. Among moves that wait for each other in a ring, one copy must go first.
      */
     private static boolean awaitsMove(State state, FileChange.Write write, StoredVersion replaced) {
-        return state.level.has(FormatLevel.SEVEN)
-                && !write.isDelete()
+        return isClaimed(state, replaced)
+                && !write.condition().asksForClaim()
                 && !write.origin().isRestore()
-                && MoveNote.claims(
-                        replaced.id().toString(), replaced.manifest().notes().pairs())
                 && MoveNote.in(write.manifest().notes().pairs())
                         .filter(move -> move.id().equals(write.id().toString()))
                         .isEmpty();
+    }
+
+    /** Below format level 7, most writes do not see the claim, so none waits for it. */
+    private static boolean isClaimed(State state, StoredVersion version) {
+        return state.level.has(FormatLevel.SEVEN)
+                && MoveNote.claims(
+                        version.id().toString(), version.manifest().notes().pairs());
+    }
+
+    private static Refusal inMove(State state, StoredVersion claimed) {
+        return new Refusal(UnavailableException.inMove(unfinishedMove(claimed.info(state.key))));
     }
 
     /** The reason why a change of the source or of the copy of a move has failed. */
@@ -336,6 +344,8 @@ public final class FileRules {
             return new Next(history.replace(lost.get(), List.of()));
         } else if (found.isEmpty()) {
             return Plain.UNCHANGED;
+        } else if (found.equals(history.newest()) && isClaimed(state, found.get())) {
+            return inMove(state, found.get());
         }
         state.holds().checkRemoval(found.get(), removal.overridesHold());
         History rest = history.replace(found.get(), List.of());

@@ -170,21 +170,8 @@ public record FileCommitter(
         return History.of(value).find(version).map(StoredVersion::manifest).orElse(sent);
     }
 
-    /** A move ends outside the commit, because its last step needs a commit of the same file. */
     private CompletableFuture<CommitOutcome.Committed> afterMoves(CommitRequest request, CallContext call) {
-        return commit(request)
-                .exceptionallyCompose(Futures.recover(
-                        UnavailableException.class,
-                        refused -> !refused.isInMove() || call.isOver() || call.deadline.isOver()
-                                ? failedFuture(refused)
-                                : moves.awaitEnd(request.key(), call)
-                                        .thenCompose(ended -> afterMoves(
-                                                request.with(request.terms()
-                                                        .then(
-                                                                false,
-                                                                request.terms().route(),
-                                                                call.left())),
-                                                call))));
+        return moves.commitAfter(request.key(), request.terms(), call, terms -> commit(request.with(terms)));
     }
 
     private Terms termsOf(PutTarget put, VersionId version, BallotWindow ballots) {
@@ -339,7 +326,7 @@ public record FileCommitter(
         return findBucket(bucket, asked.durability(), call.left())
                 .thenApply(record -> record.registerOf(bucket, key))
                 .thenCompose(register -> saveTargetOfMove(bucket, register, options, call)
-                        .thenCompose(saved -> delete(register, options, version, call, call.left())))
+                        .thenCompose(saved -> delete(register, options, version, call)))
                 .thenCompose(existed -> deleteFromTrash(bucket, key, options, existed, version, call)
                         .thenApply(gone -> existed));
     }
@@ -382,7 +369,7 @@ public record FileCommitter(
                     .withDurability(trash.keepsVersions() ? Durability.QUORUM : options.durability());
             DeleteOptions same = options.isRetry() ? plain.retryOf(version) : plain.withVersion(version);
             call.alsoChanges(swept.trash(), key);
-            return delete(trash.registerOf(swept.trash(), key), same, version, call, call.left());
+            return delete(trash.registerOf(swept.trash(), key), same, version, call);
         };
         return buckets.findRare(swept.trash(), asksOwners, call.left())
                 .thenCompose(found -> found.filter(
@@ -399,16 +386,20 @@ public record FileCommitter(
                                 Waiting.unwrap(thrown))));
     }
 
-    CompletableFuture<Boolean> delete(
-            RegisterKey register, DeleteOptions options, VersionId version, Patience patience, Duration left) {
+    private CompletableFuture<Boolean> delete(
+            RegisterKey register, DeleteOptions options, VersionId version, CallContext call) {
         if (options.durability() == Durability.FAST) {
             return quotas.noted(
                     register,
                     versions.local(register)
-                            .thenCompose(current -> confirmFast(register, patience)
+                            .thenCompose(current -> confirmFast(register, call)
                                     .thenCompose(waits -> deleteFast(register, version, current, options.isRetry()))));
         }
-        return delete(register, WriteCondition.of(options), version, Terms.of(options, patience, left));
+        return moves.commitAfter(
+                register,
+                Terms.of(options, call, call.left()),
+                call,
+                terms -> delete(register, WriteCondition.of(options), version, terms));
     }
 
     /** Deletes the version that is current at the commit. */

@@ -10,6 +10,7 @@ import io.keplerfs.PutOptions;
 import io.keplerfs.Waiting;
 import io.keplerfs.base.async.Futures;
 import io.keplerfs.base.async.Patience;
+import io.keplerfs.cluster.register.Terms;
 import io.keplerfs.files.commit.FileChange;
 import io.keplerfs.files.context.CallContext;
 import io.keplerfs.files.context.WriteCondition;
@@ -93,11 +94,11 @@ record NodeMoveSteps(
     @Override
     public CompletableFuture<Boolean> delete(String key, DeleteOptions options) {
         call.alsoChanges(bucketName, prefix + key);
+        Terms terms = Terms.of(options, Patience.ENDLESS, options.timeout());
         return paths.files()
                 .saveTargetOfMove(bucketName, register(key), options, call)
                 .thenCompose(saved -> newId())
-                .thenCompose(
-                        id -> paths.files().delete(register(key), options, id, Patience.ENDLESS, options.timeout()));
+                .thenCompose(id -> paths.files().delete(register(key), WriteCondition.of(options), id, terms));
     }
 
     private CompletableFuture<VersionId> newId() {

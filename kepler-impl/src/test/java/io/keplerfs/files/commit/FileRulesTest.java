@@ -54,13 +54,13 @@ class FileRulesTest {
             append       go       go       go       412      go       source   copy     go       go       go       first
             appended     404      1        412      1        same     412      412      403      2        3        first
             patch        412      1        412      1        same     412      1        403      2        3        first
-            delete       0        0        0        0        same     0        0        403      2        3        dropped
+            delete       0        0        0        0        same     503      0        403      2        3        dropped
             pathDelete   0        0        0        0        same     412      412      403      2        3        first
-            expiry       412      0        412      0        same     0        0        403      2        3        first
+            expiry       412      0        412      0        same     503      0        403      2        3        first
             notes        404      1        1        1        1        1        1        400      1        2        first
             namedNotes   412      1        412      1        412      1        1        400      1        2        first
             hold         404      400      400      400      400      400      400      400      403      2        first
-            removal      same     0        same     412      same     0        0        403      403      1        first
+            removal      same     0        same     412      same     503      0        403      403      1        first
             fast         go       go       go       go       same     go       go       history  history  history  -
             unawareFast  go       conflict conflict conflict same     conflict conflict history  history  history  -
             keptFast     go       go       conflict go       same     go       go       history  history  history  -

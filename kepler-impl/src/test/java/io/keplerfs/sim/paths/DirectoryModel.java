@@ -199,7 +199,7 @@ final class DirectoryModel {
             File now = state.file(open.name);
             boolean cutsOthers =
                     now != null && !isCurrent(state, open) && now.content().length() > content.length();
-            List<Next> stored = put(overwriteByPut(state, open.name), open.name, new File(call.number, content));
+            List<Next> stored = put(overwriteByWrite(state, open.name), open.name, new File(call.number, content));
             return either(
                     unlessOvertaken(state, open, stored), cutsOthers ? by(SECOND_WRITER, end(state, CONFLICT)) : NONE);
         });
@@ -564,7 +564,7 @@ final class DirectoryModel {
 
     List<Rule> putKey(Call call, String content) {
         return change(state -> end(
-                overwriteByPut(state, call.name)
+                overwriteByWrite(state, call.name)
                         .withParentsOf(call.name)
                         .withFile(call.name, new File(call.number, content)),
                 OK));
@@ -572,8 +572,8 @@ final class DirectoryModel {
 
     /** A delete through the bucket, or by an expiry rule. */
     List<Rule> deleteKey(Call call) {
-        return change(
-                state -> state.has(call.name) ? remove(overwrite(state, call.name), call.name, false) : end(state, OK));
+        return change(state ->
+                state.has(call.name) ? remove(overwriteByWrite(state, call.name), call.name, false) : end(state, OK));
     }
 
     List<Rule> deleteMarkerOfDirectory(Call call) {
@@ -601,8 +601,8 @@ final class DirectoryModel {
         return old != null && isMoving ? state.withOverwritten(old, true) : state;
     }
 
-    /** A put sees the claim from format level 7 on. Only a plan, which also has failing nodes, may run at a lower level. */
-    private ModelState overwriteByPut(ModelState state, String name) {
+    /** A put or a delete sees the claim from format level 7 on. Only a plan, which also has failing nodes, may run at a lower level. */
+    private ModelState overwriteByWrite(ModelState state, String name) {
         return mayRefuseWrites ? overwrite(state, name) : state;
     }
 

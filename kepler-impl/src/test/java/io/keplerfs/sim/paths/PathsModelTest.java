@@ -40,6 +40,7 @@ class PathsModelTest {
     @Tag("recorded")
     void theManualHasEveryDifferenceFromADiskAndNoOther() {
         Set<AllowedDifference> unneeded = EnumSet.complementOf(EnumSet.copyOf(WITHOUT_CALLS));
+        // That race needs a fast write, a format level below 7, or a late request in a ring of three moves.
         unneeded.remove(AllowedDifference.MOVE_RACE);
         Set<String> cases = new TreeSet<>(FAULTS);
         unneeded.forEach(row -> cases.add(row.name()));
@@ -50,21 +51,6 @@ class PathsModelTest {
             unneeded.removeIf(row -> needs(run, row) && reached.add(row.name()));
             return reached;
         });
-    }
-
-    /** The race of a move is rare among drawn jobs. */
-    @Test
-    @Tag("long")
-    @Tag("busy")
-    @Tag("recorded")
-    void theManualNeedsTheRaceOfAMove() {
-        Set<String> race = Set.of(AllowedDifference.MOVE_RACE.name());
-        RecordedSeeds.of(getClass(), "move-race")
-                .cover(race, MOST_SEEDS, RecordedSeeds.Search.inOrder(any -> true), seed -> {
-                    PathsWorkload run = PathsSimulation.run(seed, ScriptedRace.DELETE_OF_A_CLAIMED_KEY);
-                    assertThat(run.world.violations).as("seed %d", seed).isEmpty();
-                    return needs(run, AllowedDifference.MOVE_RACE) ? race : Set.of();
-                });
     }
 
     private static boolean needs(PathsWorkload run, AllowedDifference row) {

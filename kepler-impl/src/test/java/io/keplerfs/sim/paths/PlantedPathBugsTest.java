@@ -85,7 +85,11 @@ class PlantedPathBugsTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"delete-ignores-a-claim, DELETE_OF_A_COPIED_SOURCE", "put-ignores-a-claim, PUT_OVER_A_CLAIMED_SOURCE"})
+    @CsvSource({
+        "delete-ignores-a-claim, DELETE_OF_A_COPIED_SOURCE",
+        "bucket-delete-ignores-a-claim, DELETE_OF_A_CLAIMED_KEY",
+        "put-ignores-a-claim, PUT_OVER_A_CLAIMED_SOURCE"
+    })
     @Tag("recorded")
     void aPlantedBugOfARareRaceIsFound(String bug, ScriptedRace race) {
         hunt(

@@ -8,7 +8,7 @@ import java.util.concurrent.CompletableFuture;
 
 /** The races that drawn calls reach too rarely. Each is one {@link Round} of real file systems, whose seed draws cluster and bucket. */
 enum ScriptedRace {
-    /** The old content of the source arrives at the target after a delete of its key. */
+    /** A delete through the bucket meets the claim of a mover that has yet to make its copy. */
     DELETE_OF_A_CLAIMED_KEY("a", "b") {
         @Override
         void play(Round round, BucketCaller direct, PathCaller other) throws KeplerException {
