@@ -30,9 +30,8 @@ final class FolderGuards {
     void checkLimit(long files) throws PreconditionFailedException {
         long limit = options.maxDelete().orElse(Long.MAX_VALUE);
         if (files > limit) {
-            throw new PreconditionFailedException(
-                    what + " would delete " + files + (files == 1 ? " file" : " files") + ", and the limit is " + limit
-                            + ". Check the list of a dry run, and raise the limit if it is right");
+            throw new PreconditionFailedException(wouldDelete(files) + ", and the limit is " + limit
+                    + ". Check the list of a dry run, and raise the limit if it is right");
         }
     }
 
@@ -44,10 +43,24 @@ final class FolderGuards {
         }
     }
 
+    /** An empty source may be a mount point without its volume. So the caller must confirm the deletes, or have limited them. */
     void confirmIfEmpty(Retry.Call<Boolean> sourceIsEmpty) throws IOException {
-        if (asks() && options.deletes() && sourceIsEmpty.run()) {
-            confirm(new FolderRisk(Kind.EMPTY_SOURCE, countDeletes()));
+        boolean needsConsent =
+                asks() || (!options.dryRun() && options.maxDelete().isEmpty());
+        if (!needsConsent || !options.deletes() || !sourceIsEmpty.run()) {
+            return;
         }
+        long files = countDeletes();
+        if (asks()) {
+            confirm(new FolderRisk(Kind.EMPTY_SOURCE, files));
+        } else if (files > 0) {
+            throw new PreconditionFailedException(wouldDelete(files) + ", because its source has no file to sync."
+                    + " Nothing was changed. If that is intended, allow the deletes with withMaxDelete (--max-delete)");
+        }
+    }
+
+    private String wouldDelete(long files) {
+        return what + " would delete " + files + (files == 1 ? " file" : " files");
     }
 
     void confirmOverwrites(Retry.Call<Long> files) throws IOException {

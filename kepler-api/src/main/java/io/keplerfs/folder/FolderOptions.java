@@ -61,6 +61,9 @@ public final class FolderOptions {
      *
      * <p>A sync keeps local links, the stored file of a link that it has skipped, and stored files whose keys cannot be local names. It
      * removes the local directories that its deletes leave empty.
+     *
+     * <p>If its source has no file, a sync deletes only with {@link #withMaxDelete} or {@link #withConfirmation}. Otherwise it changes
+     * nothing and throws a {@link io.keplerfs.PreconditionFailedException}.
      */
     public FolderOptions withDelete() {
         return with(changed -> changed.deletes = true);

@@ -192,6 +192,30 @@ class FolderTest extends FolderCase {
     }
 
     @Test
+    void aSourceWithoutFilesEmptiesATargetOnlyOnRequest() throws IOException {
+        store("top/a", "top/b");
+        Path unmounted = Files.createDirectories(work.resolve("unmounted/lost+found"))
+                .getParent();
+        Path copy = write(work.resolve("copy"), "c");
+        Folder empty = Folder.of(newBucket());
+
+        assertThatThrownBy(() -> folder.syncFrom(unmounted, DELETE))
+                .isInstanceOf(PreconditionFailedException.class)
+                .hasMessageContaining("would delete 2 files, because its source has no file");
+        assertThatThrownBy(() -> empty.syncTo(folder, DELETE)).isInstanceOf(PreconditionFailedException.class);
+        assertThatThrownBy(() -> empty.syncTo(copy, DELETE)).isInstanceOf(PreconditionFailedException.class);
+        assertThat(folder.syncFrom(unmounted, DELETE.withDryRun()).deleted()).isEqualTo(2);
+        assertThat(keys()).hasSize(2);
+        assertThat(contents(copy)).containsOnlyKeys("c");
+
+        assertThat(folder.syncFrom(unmounted, DELETE.withMaxDelete(2)).deleted())
+                .isEqualTo(2);
+        assertThat(empty.syncTo(copy, DELETE.withConfirmation(risk -> true)).deleted())
+                .isOne();
+        assertThat(folder.syncFrom(unmounted, DELETE).deleted()).isZero();
+    }
+
+    @Test
     void noClobberKeepsALocalFileThatAppearsMeanwhile() throws IOException {
         store("top/a", "top/b");
 

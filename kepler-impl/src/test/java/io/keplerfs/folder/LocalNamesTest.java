@@ -59,7 +59,7 @@ class LocalNamesTest extends FolderCase {
     void aSyncUpDoesNotDeleteAKeyThatNoLocalFileCanHave() throws IOException {
         store("top/a//b", "top/../c", "top/extra");
 
-        folder.syncFrom(work, heard.withDelete());
+        folder.syncFrom(work, heard.withDelete().withConfirmation(emptySource -> true));
 
         assertThat(keys()).containsExactly("top/../c", "top/a//b");
         assertThat(namesOf(SKIPPED)).containsExactly("../c", "a//b");

@@ -28,7 +28,8 @@ import java.util.stream.Stream;
 
 /** Syncs and point-in-time restores. A call that fails must leave each file as it was, or as it should become. */
 record FolderSteps(Deployment deployment, Model model, FileSteps files, Path work) {
-    private static final FolderOptions DELETING = FolderOptions.defaults().withDelete();
+    private static final FolderOptions DELETING =
+            FolderOptions.defaults().withDelete().withConfirmation(emptySource -> true);
 
     private interface Call {
         void run() throws IOException;

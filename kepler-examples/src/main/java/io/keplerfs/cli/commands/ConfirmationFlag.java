@@ -16,13 +16,13 @@ import picocli.CommandLine.Option;
 public final class ConfirmationFlag {
     @Option(
             names = {"-y", "--yes"},
-            description = "Do not ask on a terminal before files of the target are lost.")
+            description = "Confirm the loss of files of the target without being asked.")
     private boolean yes;
 
     FolderOptions applyTo(FolderOptions options, CommandEnvironment environment, String source, String target) {
-        return yes || !environment.terminal()
-                ? options
-                : options.withConfirmation(risk -> ask(question(risk, source, target), environment));
+        return yes || environment.terminal()
+                ? options.withConfirmation(risk -> yes || ask(question(risk, source, target), environment))
+                : options;
     }
 
     private static String question(FolderRisk risk, String source, String target) {

@@ -376,7 +376,12 @@ class FolderCommandsTest {
         succeeds("mv", "-r", box + "/d", box + "/e");
         assertThat(keys()).containsExactly("e/a");
 
-        Terminal.Result script = new Terminal().calling(node).run(with(sync, "--exclude", "*.tpm"));
+        Terminal.Result refused = new Terminal().calling(node).run(sync);
+        assertThat(refused.exitCode()).isEqualTo(4);
+        assertThat(refused.err()).contains("--max-delete").doesNotContain("[y/N]");
+        assertThat(keys()).containsExactly("e/a");
+
+        Terminal.Result script = new Terminal().calling(node).run(with(sync, "--yes", "--exclude", "*.tpm"));
         assertThat(script.err()).contains("'*.tpm' matches no file").doesNotContain("[y/N]");
         assertThat(keys()).isEmpty();
     }
