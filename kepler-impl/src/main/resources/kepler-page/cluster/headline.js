@@ -58,7 +58,7 @@ function oneNode({ nodes, connected: { label, address }, replicationFactor, mirr
   if (nodes.length > 1) return null;
   const more = replicationFactor - 1;
   const advice = ` Start ${inWords(more)} more ${more === 1 ? 'node' : 'nodes'} and everything is kept `
-    + `${inWords(replicationFactor)} times.`;
+    + `${inWords(replicationFactor)} times. Then give every node, including this one, the addresses of all in SEEDS.`;
   const loss = mirrors.length > 0 ? 'only what the mirrors have copied is left' : 'the files are gone';
   const headline = say('plain', 'One node, one replica', `If this disk breaks, ${loss}.${more ? advice : ''}`);
   // Only this machine reaches a loopback address, and there the usual ports are taken.

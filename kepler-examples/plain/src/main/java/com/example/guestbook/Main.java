@@ -15,7 +15,7 @@ public final class Main {
 
     public static void main(String[] arguments) throws IOException, InterruptedException {
         if (arguments.length < 2) {
-            System.err.println("usage: NAME PORT [HOST:PORT of other instances...]");
+            System.err.println("usage: NAME PORT [HOST:PORT of each instance...]");
             System.exit(2);
         }
         String name = arguments[0];

@@ -51,10 +51,12 @@ import picocli.CommandLine.Spec;
         footer = {
             "",
             "Examples (three terminals):",
-            "  NODE_ID=node-a HTTP_PORT=3001 GOSSIP_PORT=4001 TRANSFER_PORT=5001 kepler node",
-            "  NODE_ID=node-b HTTP_PORT=3002 GOSSIP_PORT=4002 TRANSFER_PORT=5002 SEEDS=127.0.0.1:4001 kepler node",
-            "  kepler node --node-id node-c --http-port 3003 --gossip-port 4003 --transfer-port 5003 "
-                    + "--seeds 127.0.0.1:4001"
+            "  kepler node --node-id node-a --http-port 3001 --gossip-port 4001 --transfer-port 5001 \\",
+            "    --seeds 127.0.0.1:4001,127.0.0.1:4002,127.0.0.1:4003",
+            "  kepler node --node-id node-b --http-port 3002 --gossip-port 4002 --transfer-port 5002 \\",
+            "    --seeds 127.0.0.1:4001,127.0.0.1:4002,127.0.0.1:4003",
+            "  kepler node --node-id node-c --http-port 3003 --gossip-port 4003 --transfer-port 5003 \\",
+            "    --seeds 127.0.0.1:4001,127.0.0.1:4002,127.0.0.1:4003"
         })
 public final class NodeCommand implements Callable<Integer> {
     /**
@@ -218,7 +220,7 @@ public final class NodeCommand implements Callable<Integer> {
                 "kepler node " + node.label() + " (" + node.id() + ") is listening",
                 "  http      " + url,
                 "  s3        " + node.s3Uri().map(URI::toString).orElse("(off)"),
-                "  gossip    " + (isAlone ? "(off)" : seed + "   start the next node with SEEDS=" + seed),
+                "  gossip    " + (isAlone ? "(off)" : seed + "   give every node all such addresses in SEEDS"),
                 "  transfer  " + (isAlone ? "(off)" : host + ":" + address.transferPort()),
                 "  data      " + (options.ownsData() ? Visible.name(data.toString()) : "(none, as OWNS_DATA says)"),
                 "  access    " + access(options),
