@@ -267,6 +267,31 @@ class FileMoveTest {
         });
     }
 
+    @Test
+    void aFileWhoseRowDropsItsNameMeanwhileGetsNoKeyAlthoughItStaysInItsDirectory() {
+        FileMove.Source byName = row -> {
+            sql.update("UPDATE pet SET photo = NULL, name = NULL WHERE id = 2");
+            return row.get("file_name") == null ? null : FOUR_BYTES.open(row);
+        };
+
+        application(move(database, byName)).run(context -> {
+            awaitHealth(context, "state=done", "moved=2");
+
+            assertThat(storedKeys(context)).hasSize(2).containsExactlyInAnyOrderElementsOf(keysOfRows());
+        });
+    }
+
+    @Test
+    void aBinaryFolderIsRefused() {
+        application(FileMove.of(database, "files/pets/", "pet.photo", FOUR_BYTES)
+                        .withColumns("CAST(id AS BINARY(4)) AS file_folder"))
+                .run(context -> {
+                    awaitHealth(context, "state=failed", "file_folder is binary");
+
+                    assertThat(storedKeys(context)).isEmpty();
+                });
+    }
+
     private List<String> contents(ApplicationContext context) throws Exception {
         List<String> contents = new ArrayList<>();
         for (String key : keysOfRows()) {

@@ -40,6 +40,11 @@ class MovedColumnsIT {
                 "INSERT INTO pet (number, kind, id) SELECT n / 2, CASE n % 2 WHEN 0 THEN 'photo' ELSE 'passport' END,"
                         + " gen_random_uuid() FROM generate_series(1, 1100) n");
         movesBothFiles("kind");
+
+        sql().execute("ALTER TABLE pet ENABLE ROW LEVEL SECURITY; CREATE ROLE tenant; GRANT ALL ON pet TO tenant");
+        SingleConnectionDataSource tenant = new SingleConnectionDataSource(server.url(), /* suppressClose= */ true);
+        new JdbcTemplate(tenant).execute("SET ROLE tenant");
+        application(tenant, "kind").run(context -> FileMoveTest.awaitHealth(context, "state=failed"));
     }
 
     /** MariaDB sorts an enum by its position, and compares it by its text. */
@@ -63,7 +68,11 @@ class MovedColumnsIT {
     }
 
     private ApplicationContextRunner application(String kind) {
-        DataSource database = new DriverManagerDataSource(server.url());
+        return application(new DriverManagerDataSource(server.url()), kind);
+    }
+
+    /** @param database only for the move */
+    private ApplicationContextRunner application(DataSource database, String kind) {
         JdbcClient reader = JdbcClient.create(new SingleConnectionDataSource(server.url(), /* suppressClose= */ true));
         FileMove move = FileMove.of(
                         database,
@@ -76,7 +85,7 @@ class MovedColumnsIT {
                                 .orElse(null))
                 .withId("number", kind, "id");
         return Applications.inMemory(InMemoryNetwork.create())
-                .withBean(DataSource.class, () -> database)
+                .withBean(DataSource.class, () -> new DriverManagerDataSource(server.url()))
                 .withBean(FileMove.class, () -> move)
                 .withPropertyValues(
                         "kepler.buckets=files",

@@ -138,7 +138,8 @@ final class MovePass {
         if (row.isUpload()) {
             return compareUpload(row, content);
         } else if (row.movedContent().equals(Optional.of(content))) {
-            return true;
+            // The key may have outlived its file, as after a restore, and the old content is then the only copy.
+            return files.exists(row.presentKey().orElseThrow()) || move(row, content);
         } else if (content == NONE || (content == EMPTY && !row.isRequest())) {
             return conflict(row, GONE);
         }
@@ -215,7 +216,7 @@ final class MovePass {
         progress.countMoved();
         row.presentKey().filter(key -> !row.isRequest()).ifPresent(former -> {
             log.info(
-                    "the row {} of {} has given up {}, because its old content has changed",
+                    "the row {} of {} has given up {}, because that file is outdated or missing",
                     Escapes.visible(row.id()),
                     plan.table(),
                     Escapes.visible(UploadPath.withoutName(former)));

@@ -12,6 +12,7 @@ import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
+import org.springframework.dao.InvalidDataAccessApiUsageException;
 
 /**
  * A row as a move has read it. The key of a moved file says which row and which old content it was made for, so a row and that knowledge
@@ -22,13 +23,27 @@ import org.jspecify.annotations.Nullable;
  * </pre>
  *
  * @param key as the column has it
- * @param columns by their labels, in any case
+ * @param columns by their labels, in any case. The first has the key
  */
 record MoveRow(List<Object> ids, @Nullable String key, Map<String, Object> columns) {
     private static final Pattern MOVED = Pattern.compile("(?:^|/)moved-([0-9a-f]{16})-([0-9a-f]{16})-[^/]*$");
 
     /** In place of a key, this word asks for the old content, which ends a conflict. */
     static final String REQUEST = "move";
+
+    MoveRow {
+        for (String label : List.of("file_name", "content_type", "file_folder")) {
+            if (columns.get(label) instanceof byte[]) {
+                throw new InvalidDataAccessApiUsageException(
+                        "the column " + label + " is binary. Convert it to text in FileMove.withColumns, as BIN_TO_UUID does");
+            }
+        }
+    }
+
+    /** The values of all columns but the key, in a form that can be compared. */
+    String otherColumns() {
+        return Arrays.deepToString(columns.values().stream().skip(1).toArray());
+    }
 
     /** A binary id is an array, which equals no other. */
     String id() {

@@ -7,9 +7,11 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.StringJoiner;
-import org.jspecify.annotations.Nullable;
+import java.util.function.Supplier;
+import org.springframework.dao.ConcurrencyFailureException;
 import org.springframework.dao.InvalidDataAccessApiUsageException;
 import org.springframework.jdbc.core.ColumnMapRowMapper;
+import org.springframework.jdbc.core.ConnectionCallback;
 import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.jdbc.datasource.DataSourceTransactionManager;
 import org.springframework.jdbc.support.JdbcUtils;
@@ -38,8 +40,26 @@ final class MoveTable {
 
     long count() {
         String query = "SELECT COUNT(*) FROM " + plan.table();
-        return Objects.requireNonNull(
-                transactions.execute(status -> statements().queryForObject(query, Long.class)));
+        return withAllRows(() -> Objects.requireNonNull(statements().queryForObject(query, Long.class)));
+    }
+
+    /** Runs a transaction in which row-level security fails a statement, instead of hiding rows from it. */
+    private <T> T withAllRows(Supplier<T> work) {
+        return Objects.requireNonNull(transactions.execute(status -> {
+            ConnectionCallback<String> product =
+                    connection -> connection.getMetaData().getDatabaseProductName();
+            if ("PostgreSQL".equals(statements().execute(product))) {
+                statements().execute("SET LOCAL row_security = off");
+            }
+            return work.get();
+        }));
+    }
+
+    private String select() {
+        StringJoiner selected = new StringJoiner(", ").add(plan.keyColumn());
+        plan.ids().forEach(selected::add);
+        plan.columns().forEach(selected::add);
+        return "SELECT " + selected + " FROM " + plan.table();
     }
 
     /**
@@ -49,15 +69,12 @@ final class MoveTable {
      */
     List<MoveRow> after(Optional<MoveRow> last) {
         List<Object> parameters = new ArrayList<>();
-        String ids = String.join(", ", plan.ids());
-        StringJoiner selected = new StringJoiner(", ").add(plan.keyColumn()).add(ids);
-        plan.columns().forEach(selected::add);
-        String query = "SELECT " + selected + " FROM " + plan.table()
-                + last.map(row -> " WHERE " + laterThan(row, parameters)).orElse("") + " ORDER BY " + ids;
+        String query =
+                select() + last.map(row -> " WHERE " + laterThan(row, parameters)).orElse("") + " ORDER BY "
+                        + String.join(", ", plan.ids());
         JdbcTemplate statements = statements();
         statements.setMaxRows(PORTION + 1); // The next portion would pass over a twin of the last row.
-        List<MoveRow> rows = Objects.requireNonNull(
-                transactions.execute(status -> statements.query(query, this::read, parameters.toArray())));
+        List<MoveRow> rows = withAllRows(() -> statements.query(query, this::read, parameters.toArray()));
         if (rows.stream().map(MoveRow::id).distinct().count() < rows.size()) {
             throw wrongId();
         }
@@ -92,6 +109,7 @@ final class MoveTable {
      * Replaces the key that a row had when it was read. Returns false if it has another one now, or has gone.
      *
      * @param beforeCommit after any failure that comes before it, no row has the key
+     * @throws ConcurrencyFailureException if the columns that have led to the old content have changed
      */
     boolean setKey(MoveRow row, String key, Runnable beforeCommit) {
         List<Object> parameters = new ArrayList<>();
@@ -101,23 +119,28 @@ final class MoveTable {
         String update = "UPDATE " + plan.table() + " SET " + plan.keyColumn() + " = ? WHERE "
                 + String.join(" = ? AND ", plan.ids()) + " = ? AND " + plan.keyColumn()
                 + (row.key() == null ? " IS NULL" : " = ?");
-        return Objects.requireNonNull(transactions.execute(status -> {
+        return withAllRows(() -> {
             int changed = statements().update(update, parameters.toArray());
             if (changed > 1) {
                 throw wrongId();
-            } else if (changed == 1 && !key.equals(keyOf(row))) {
-                throw new InvalidDataAccessApiUsageException(
-                        "the column " + plan.keyColumn() + " does not keep a key as it is. Make it a VARCHAR(255)");
+            } else if (changed == 1) {
+                checkUpdated(row, key);
             }
             beforeCommit.run();
             return changed == 1;
-        }));
+        });
     }
 
-    /** A database that is not strict cuts a long text off without an error. */
-    private @Nullable String keyOf(MoveRow row) {
-        String query = "SELECT " + plan.keyColumn() + " FROM " + plan.table() + " WHERE "
-                + String.join(" = ? AND ", plan.ids()) + " = ?";
-        return statements().queryForObject(query, String.class, row.ids().toArray());
+    /** The update has locked the row. A database that is not strict cuts a long text off without an error. */
+    private void checkUpdated(MoveRow before, String key) {
+        String query = select() + " WHERE " + String.join(" = ? AND ", plan.ids()) + " = ?";
+        MoveRow now = Objects.requireNonNull(
+                statements().queryForObject(query, this::read, before.ids().toArray()));
+        if (!key.equals(now.key())) {
+            throw new InvalidDataAccessApiUsageException(
+                    "the column " + plan.keyColumn() + " does not keep a key as it is. Make it a VARCHAR(255)");
+        } else if (!now.otherColumns().equals(before.otherColumns())) {
+            throw new ConcurrencyFailureException("its columns " + plan.columns() + " have changed meanwhile");
+        }
     }
 }

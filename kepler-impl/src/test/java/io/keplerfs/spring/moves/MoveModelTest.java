@@ -39,6 +39,7 @@ class MoveModelTest {
         "move-looks-only-at-rows-without-a-key, stale bytes",
         "move-ignores-removals, but health says",
         "move-forgets-its-uploads, but health says",
+        "move-trusts-a-key-without-its-file, names a missing file",
         "move-forgets-former-keys, is back",
         "move-overwrites-a-later-key, has lost its upload",
         "move-prefers-the-old-content, has lost its upload",

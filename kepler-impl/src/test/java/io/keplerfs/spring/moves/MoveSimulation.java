@@ -49,6 +49,7 @@ import org.springframework.transaction.TransactionException;
  *   <li>No move takes a key or an upload away, and none brings a removed file back that a pass has seen in its row.
  *   <li>In the end, each row has the bytes of its last write, or is reported as a conflict, or no pass could see that write.
  *   <li>After the conflicts are resolved as the manual says, the move is done.
+ *   <li>A moved file that the cluster has lost is stored again.
  *   <li>Each fault leaves at most one file of which no sweep learns.
  *   <li>An operator who then clears or empties the old content, in batches, changes no key.
  * </ul>
@@ -152,6 +153,7 @@ final class MoveSimulation {
         settle();
         checkRows();
         resolveConflicts();
+        loseFile();
         removeKnownFiles();
         freeOldSpace();
         require(running.stream().noneMatch(CompletableFuture::isDone), "a mover has ended: " + running);
@@ -312,6 +314,17 @@ final class MoveSimulation {
         settle();
         lastWrites.forEach((id, content) -> require(content.equals(served(id)), "the row " + id + " stays wrong"));
         require(isDone, "the resolved move is not done: " + health);
+    }
+
+    /** A restore of the cluster or of the database leaves a key without its file. */
+    private void loseFile() {
+        int id = ROWS - 1;
+        Bucket files = cluster().bucket(FOLDER.bucket());
+        call(() -> files.delete(Objects.requireNonNull(column("photo", id))));
+        settle();
+        require(
+                isDone && call(() -> files.exists(Objects.requireNonNull(column("photo", id)))),
+                "the row " + id + " names a missing file, and health says " + health);
     }
 
     /** Among the drawn writes, a removal is seldom the last one of a row that a pass has seen. */
