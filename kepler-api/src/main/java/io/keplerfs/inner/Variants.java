@@ -34,7 +34,7 @@ import java.util.concurrent.CompletableFuture;
 /**
  * Stores the <i>variants</i> of the files of one bucket, such as their thumbnails. Thread-safe.
  *
- * <p>They are in the trash of that bucket, where its listings, policies, versions and retention do not reach them, and below a prefix that
+ * <p>They are in the trash of that bucket, where its listings, grants, versions and retention do not reach them, and below a prefix that
  * the sweeps of every release pass over. An <i>entry</i> there is a variant, or an empty <i>reservation</i> for one:
  *
  * <pre>
@@ -226,6 +226,16 @@ public final class Variants {
     private static String keyOf(FileInfo original, String name) {
         byte[] hash = Hashes.sha256().digest(original.key().getBytes(UTF_8));
         return FOLDER + head(original.key()) + "/" + HexFormat.of().formatHex(hash, 0, HASH_BYTES) + "-" + name;
+    }
+
+    /** The start of the original's key, for a key or a prefix below {@link #FOLDER}. */
+    public static String headIn(String entry) {
+        return entry.substring(FOLDER.length(), Math.max(FOLDER.length(), entry.lastIndexOf('/')));
+    }
+
+    /** Whether the key of the original may be longer than this head. */
+    public static boolean mayBeCut(String head) {
+        return head.codePointCount(0, head.length()) >= HEAD_CHARACTERS;
     }
 
     private static String head(String key) {

@@ -32,6 +32,10 @@ public record AccessRequest(Optional<String> user, String action, String resourc
         }
     }
 
+    AccessRequest about(String otherResource) {
+        return new AccessRequest(user, action, otherResource, facts);
+    }
+
     List<String> values(ConditionKey key) {
         return key.kind() == ConditionKey.Kind.USER ? user.stream().toList() : facts.values(key);
     }

@@ -23,10 +23,10 @@ final class DraftDenials {
         String root = resource.substring(0, drafts + 1);
         int endOfId = resource.indexOf('/', drafts + DRAFTS.length());
         if (endOfId >= 0) {
-            return deny.appliesTo(about(root + resource.substring(endOfId + 1), request), evaluation);
+            return deny.appliesTo(request.about(root + resource.substring(endOfId + 1)), evaluation);
         }
         return request.action().startsWith("s3:GetObject")
-                ? deny.mayApplyBelow(about(root, request), evaluation)
+                ? deny.mayApplyBelow(request.about(root), evaluation)
                 : deny.appliesTo(request, evaluation);
     }
 
@@ -35,13 +35,9 @@ final class DraftDenials {
         String start = request.resource();
         for (int slash = start.indexOf('/'); slash >= 0; slash = start.indexOf('/', slash + 1)) {
             if (start.regionMatches(slash, DRAFTS, 0, Math.min(start.length() - slash, DRAFTS.length()))) {
-                return deny.mayApplyBelow(about(start.substring(0, slash + 1), request), evaluation);
+                return deny.mayApplyBelow(request.about(start.substring(0, slash + 1)), evaluation);
             }
         }
         return deny.mayApplyBelow(request, evaluation);
-    }
-
-    private static AccessRequest about(String resource, AccessRequest request) {
-        return new AccessRequest(request.user(), request.action(), resource, request.facts());
     }
 }

@@ -40,10 +40,16 @@ public final class Policy {
     }
 
     private final List<Statement> statements;
+    private final TrashDenials inherited;
     private final boolean isPublic;
 
     private Policy(List<Statement> statements) {
+        this(statements, TrashDenials.NONE);
+    }
+
+    private Policy(List<Statement> statements, TrashDenials inherited) {
         this.statements = statements;
+        this.inherited = inherited;
         this.isPublic = statements.stream().anyMatch(Statement::isPublic);
     }
 
@@ -66,9 +72,17 @@ public final class Policy {
         return new Policy(PolicyJson.statements(bucket, JsonTrees.parse(json)));
     }
 
+    /** Returns this policy of a trash, which also denies what the policy of its bucket denies. */
+    public Policy asTrashOf(String bucket, Policy ofBucket) {
+        List<Statement> denials = ofBucket.statements.stream()
+                .filter(statement -> !statement.allows())
+                .toList();
+        return new Policy(statements, new TrashDenials(bucket, denials));
+    }
+
     /** Whether the policy has no opinion on anything. */
     public boolean isEmpty() {
-        return statements.isEmpty();
+        return statements.isEmpty() && inherited.statements().isEmpty();
     }
 
     /** Whether a statement allows anything to anybody. */
@@ -78,7 +92,7 @@ public final class Policy {
 
     /** Whether a statement denies anything to anybody. */
     public boolean denies() {
-        return statements.stream().anyMatch(statement -> !statement.allows());
+        return !inherited.statements().isEmpty() || statements.stream().anyMatch(statement -> !statement.allows());
     }
 
     /** Whether a statement may deny for one key what it does not deny for another. One that demands TLS for all keys does not. */
@@ -105,9 +119,10 @@ public final class Policy {
     public boolean mayDenyBelow(AccessRequest request) {
         Evaluation evaluation = new Evaluation(request.user());
         try {
-            return statements.stream()
-                    .anyMatch(statement ->
-                            !statement.allows() && DraftDenials.mayApplyBelow(statement, request, evaluation));
+            return inherited.mayApplyBelow(request, evaluation)
+                    || statements.stream()
+                            .anyMatch(statement ->
+                                    !statement.allows() && DraftDenials.mayApplyBelow(statement, request, evaluation));
         } catch (Evaluation.TooMuchWorkException undecided) {
             return true;
         }
@@ -124,6 +139,9 @@ public final class Policy {
     }
 
     private Verdict judge(AccessRequest request, Evaluation evaluation) {
+        if (inherited.applies(request, evaluation)) {
+            return Verdict.DENY;
+        }
         Verdict verdict = Verdict.NO_OPINION;
         for (Statement statement : statements) {
             if (!statement.allows() && DraftDenials.applies(statement, request, evaluation)) {

@@ -109,7 +109,9 @@ public final class BucketRules {
     /** @param bucket its name, or {@link Policy#ANY_BUCKET} */
     public Policy policy(String bucket) {
         String text = notes.get(S3Notes.POLICY);
-        return text == null ? Policy.NONE : policies.computeIfAbsent(bucket, name -> Policy.stored(name, text));
+        return TrashPolicy.extend(
+                text == null ? Policy.NONE : policies.computeIfAbsent(bucket, name -> Policy.stored(name, text)),
+                notes);
     }
 
     /**

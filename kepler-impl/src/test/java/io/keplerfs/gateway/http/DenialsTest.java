@@ -23,6 +23,9 @@ import io.keplerfs.admin.Right;
 import io.keplerfs.admin.Rights;
 import io.keplerfs.admin.User;
 import io.keplerfs.inner.MoveClaim;
+import io.keplerfs.inner.TrashBucket;
+import io.keplerfs.inner.UploadPath;
+import io.keplerfs.inner.Variants;
 import io.keplerfs.nio.KeplerFileSystems;
 import io.keplerfs.text.ReservedKeys;
 import io.keplerfs.text.S3Notes;
@@ -229,6 +232,35 @@ class DenialsTest {
         assertDenied(
                 () -> bucket.listPage(ListOptions.prefix(".kepler")),
                 () -> bucket.listPage(ListOptions.prefix(withoutName)));
+    }
+
+    @Test
+    void theTrashAndTheVariantsAreDeniedAsTheirFilesAre() throws IOException {
+        deny("'Principal':{'AWS':'app'},'Action':['s3:GetObject','s3:PutObject'],'Resource':['$/hr/*','$/app/file']");
+        KeplerCluster embedded = node.nodes.get(0).cluster();
+        UploadPath path = new UploadPath(name, "");
+        TrashBucket.prepare(embedded, path);
+        new Variants(embedded, name).store(embedded().find("app/file").orElseThrow(), "small", CONTENT, PUT);
+        String variant = embedded.bucket(path.trash())
+                .list(Variants.FOLDER)
+                .iterator()
+                .next()
+                .key();
+        for (String key : List.of("hr/former", "open/former", path.stateKey())) {
+            embedded.bucket(path.trash()).put(key, CONTENT);
+        }
+        Bucket trash = app.bucket(path.trash());
+
+        assertDenied(
+                () -> trash.get("hr/former"),
+                () -> trash.get(variant),
+                () -> trash.put(variant, CONTENT),
+                () -> trash.listPage(ListOptions.prefix("")),
+                () -> trash.listPage(ListOptions.prefix(".kepler")),
+                () -> trash.listPage(ListOptions.prefix(Variants.FOLDER + "app/file/")));
+        assertThat(trash.get("open/former")).isEqualTo(CONTENT);
+        assertThat(trash.list("open/")).hasSize(1);
+        assertThat(trash.list(UploadPath.STATES)).hasSize(1);
     }
 
     @Test

@@ -5,7 +5,12 @@ import static io.keplerfs.gateway.s3.S3Cluster.ANONYMOUS;
 import static io.keplerfs.gateway.s3.S3Cluster.BOB;
 import static io.keplerfs.gateway.s3.protocol.S3Error.ACCESS_DENIED;
 
+import io.keplerfs.admin.Right;
+import io.keplerfs.admin.Rights;
 import io.keplerfs.gateway.s3.protocol.S3Error;
+import io.keplerfs.inner.TrashBucket;
+import io.keplerfs.inner.UploadPath;
+import java.io.IOException;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -76,6 +81,26 @@ public class BucketPolicyTest {
         ANONYMOUS.get(drafts + "1/hr/pay").send().isError(ACCESS_DENIED);
         ANONYMOUS.get(drafts + "2").send().isError(ACCESS_DENIED);
         ANONYMOUS.get(drafts + "3/open").send().hasBody("text");
+    }
+
+    @Test
+    void aDenyCoversTheTrashOfItsBucket() throws IOException {
+        UploadPath path = new UploadPath(bucketWith(deny("s3:GetObject", "/hr/*"), deny("s3:ListBucket", "")), "");
+        TrashBucket.prepare(S3Cluster.cluster(), path);
+        S3Client reader = S3Cluster.newUser(
+                "reader-of-all",
+                Rights.NONE.with(Right.READ, Rights.EVERY_BUCKET).with(Right.WRITE, Rights.EVERY_BUCKET));
+        for (String key : List.of("/hr/pay", "/open")) {
+            reader.put(path.trash() + key).body("text").send().isOk();
+        }
+
+        reader.get(path.trash() + "/hr/pay").send().isError(ACCESS_DENIED);
+        reader.get(path.trash()).send().isError(ACCESS_DENIED);
+        reader.put(path.bucket() + "/copy")
+                .header("x-amz-copy-source", path.trash() + "/hr/pay")
+                .send()
+                .isError(ACCESS_DENIED);
+        reader.get(path.trash() + "/open").send().hasBody("text");
     }
 
     @Test

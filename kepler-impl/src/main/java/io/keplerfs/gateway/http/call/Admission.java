@@ -18,6 +18,7 @@ import io.keplerfs.admin.Right;
 import io.keplerfs.admin.Rights;
 import io.keplerfs.base.async.Futures;
 import io.keplerfs.base.notes.ReservedNotes;
+import io.keplerfs.base.rules.TrashPolicy;
 import io.keplerfs.base.wire.BucketNames;
 import io.keplerfs.gateway.web.WebExchange;
 import io.keplerfs.gateway.web.message.Problem;
@@ -207,8 +208,15 @@ public final class Admission {
                 .thenApply(all -> found);
     }
 
-    /** A missing bucket may be about to be restored with its policy. An ordinary call waits for that, as the request itself would. */
     private CompletableFuture<Denials> denialsOf(Exchange exchange, String bucket) {
+        return settingsOf(exchange, bucket)
+                .thenCompose(stored -> TrashPolicy.addTo(bucket, stored, swept -> settingsOf(exchange, swept)))
+                .thenApply(settings -> Denials.of(
+                        bucket, settings, () -> new PolicyFacts(exchange, authenticator.userOf(exchange.caller))));
+    }
+
+    /** A missing bucket may be about to be restored with its policy. An ordinary call waits for that, as the request itself would. */
+    private CompletableFuture<BucketSettings> settingsOf(Exchange exchange, String bucket) {
         Duration timeout = OptionsParser.namedTimeout(exchange.headers()).orElse(PutOptions.DEFAULT_TIMEOUT);
         return authenticator
                 .buckets()
@@ -216,9 +224,7 @@ public final class Admission {
                 .exceptionallyCompose(Futures.recover(
                         NotFoundException.class,
                         missing -> exchange.cluster().bucketInfoAsync(bucket).thenApply(BucketInfo::settings)))
-                .exceptionallyCompose(Futures.fallback(NotFoundException.class, BucketSettings.DEFAULTS))
-                .thenApply(settings -> Denials.of(
-                        bucket, settings, () -> new PolicyFacts(exchange, authenticator.userOf(exchange.caller))));
+                .exceptionallyCompose(Futures.fallback(NotFoundException.class, BucketSettings.DEFAULTS));
     }
 
     /** Local reads and fast writes must work in a partition. The handler refuses a malformed value. */

@@ -13,6 +13,7 @@ import io.keplerfs.access.Users;
 import io.keplerfs.base.async.CompletionFailures;
 import io.keplerfs.base.encryption.WrappingKeys;
 import io.keplerfs.base.notes.WebhookOptions;
+import io.keplerfs.base.rules.TrashPolicy;
 import io.keplerfs.gateway.s3.encryption.EncryptionKeys;
 import io.keplerfs.gateway.s3.protocol.S3Error;
 import io.keplerfs.gateway.s3.signature.Authentication;
@@ -99,7 +100,7 @@ public final class S3Context {
 
     /** Fails with NoSuchBucket, also for a name that no bucket can have. */
     public CompletableFuture<BucketInfo> findBucket(String name) {
-        return cluster.bucketInfoAsync(name).exceptionallyCompose(failure -> {
+        return cluster.bucketInfoAsync(name).thenCompose(this::asJudged).exceptionallyCompose(failure -> {
             Throwable outcome = CompletionFailures.unwrap(failure);
             boolean missing = outcome instanceof NotFoundException || outcome instanceof InvalidRequestException;
             return failedFuture(
@@ -109,6 +110,14 @@ public final class S3Context {
                                     .withDetail("BucketName", name)
                             : outcome);
         });
+    }
+
+    private CompletableFuture<BucketInfo> asJudged(BucketInfo stored) {
+        return TrashPolicy.addTo(
+                        stored.name(),
+                        stored.settings(),
+                        swept -> cluster.bucketInfoAsync(swept).thenApply(BucketInfo::settings))
+                .thenApply(settings -> new BucketInfo(stored.name(), stored.createdAt(), settings));
     }
 
     /** As {@link #findBucket}, but fails with SlowDown beyond {@link #MOST_ANONYMOUS_LOOKUPS}. */
