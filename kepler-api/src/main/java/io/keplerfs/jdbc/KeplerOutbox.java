@@ -87,7 +87,8 @@ public final class KeplerOutbox implements AutoCloseable {
      * @param transaction a connection to the database of this outbox, without auto-commit
      * @param bucket a bucket of the cluster of this outbox
      * @param options content type, metadata, timeout and progress
-     * @throws UncheckedIOException if the stream, the cluster or the database fails. A {@link KeplerException} is its cause
+     * @throws UncheckedIOException if the stream, the cluster or the database fails, or if the cluster has temporary disks and a backup.
+     *     A {@link KeplerException} is its cause
      * @throws IllegalArgumentException with auto-commit, and for a condition or fencing token, which could refuse the file after the
      *     commit
      */
@@ -105,7 +106,7 @@ public final class KeplerOutbox implements AutoCloseable {
     private void store(Connection transaction, Bucket bucket, String key, InputStream content, PutOptions options)
             throws IOException, SQLException {
         check(transaction, options);
-        PartUpload upload = bucket.beginParts(key, options);
+        PartUpload upload = bucket.beginParts(key, options.withLastingParts());
         try {
             requireOwnCluster(bucket, key, upload);
             upload.put(1, content, options);

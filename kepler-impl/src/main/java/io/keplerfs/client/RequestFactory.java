@@ -378,6 +378,9 @@ final class RequestFactory {
             if (options.addsAttributes()) {
                 headers.add(InheritHeader.ADDED_ATTRIBUTES, "true");
             }
+            if (options.needsLastingParts()) {
+                headers.add(InheritHeader.LASTING_PARTS, "true");
+            }
             FileHeaders.addMetadata(options.metadata(), headers);
             conditions(headers, options.ifMatch(), options.fencingToken());
             if (options.onlyIfAbsent()) {

@@ -1,5 +1,6 @@
 package io.keplerfs.files;
 
+import io.keplerfs.InvalidRequestException;
 import io.keplerfs.ListOptions;
 import io.keplerfs.PartLayout;
 import io.keplerfs.PartUpload;
@@ -12,6 +13,7 @@ import io.keplerfs.base.async.Futures;
 import io.keplerfs.base.async.Patience;
 import io.keplerfs.files.admission.Demand;
 import io.keplerfs.files.context.AsyncCalls;
+import io.keplerfs.files.context.CallGate;
 import io.keplerfs.files.context.PutTarget;
 import io.keplerfs.files.format.NameRules;
 import io.keplerfs.files.format.PartUploadName;
@@ -70,6 +72,11 @@ record EmbeddedPartUploads(String bucket, FileServices services, AsyncCalls asyn
     }
 
     private CompletableFuture<?> check(PutTarget file, Optional<PartLayout> layout) {
+        CallGate gate = async.gate();
+        if (file.options().needsLastingParts() && gate != null && gate.reliesOnBackup(bucket)) {
+            return CompletableFuture.failedFuture(new InvalidRequestException("the outbox needs lasting disks, because"
+                    + " the backup has no unfinished upload. Put the file under a new key, and then commit its row"));
+        }
         return services.put
                 .chunked()
                 .earlyRefusal(file)

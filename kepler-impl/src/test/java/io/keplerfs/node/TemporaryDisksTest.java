@@ -1,6 +1,7 @@
 package io.keplerfs.node;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.keplerfs.Bucket;
 import io.keplerfs.BucketSettings;
@@ -9,16 +10,23 @@ import io.keplerfs.KeplerCluster;
 import io.keplerfs.KeplerNode;
 import io.keplerfs.KeplerOptions;
 import io.keplerfs.PutOptions;
+import io.keplerfs.jdbc.KeplerOutbox;
 import io.keplerfs.junit.KeplerTestCluster;
 import io.keplerfs.values.Disks;
 import io.keplerfs.values.Target;
+import java.io.InputStream;
 import java.nio.file.Path;
+import java.sql.Connection;
+import java.sql.SQLException;
 import java.time.Duration;
 import java.util.List;
 import java.util.Random;
+import java.util.UUID;
+import javax.sql.DataSource;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.springframework.jdbc.datasource.DriverManagerDataSource;
 
 /** Writes through a real node with a temporary disk to a target with the API of S3. The platform simulation has the failures. */
 @Tag("long")
@@ -67,6 +75,25 @@ class TemporaryDisksTest {
                 PutOptions hasty = PutOptions.defaults().withTimeout(Duration.ofSeconds(3));
                 node.cluster().bucket("files").put("large", large, hasty);
                 assertThat(copies.get("large")).isEqualTo(large);
+
+                assertRefusesOutbox(node.cluster());
+                assertRefusesOutbox(remote);
+                assertThat(remote.bucket("files").beginParts("plain", hasty).id())
+                        .isNotEmpty();
+            }
+        }
+    }
+
+    /** The end of all instances would lose the content of a committed row. */
+    private static void assertRefusesOutbox(KeplerCluster cluster) throws SQLException {
+        DataSource database = new DriverManagerDataSource("jdbc:h2:mem:" + UUID.randomUUID());
+        try (Connection transaction = database.getConnection()) {
+            KeplerOutbox.createTable(database);
+            transaction.setAutoCommit(false);
+            try (KeplerOutbox outbox = KeplerOutbox.start(database, cluster)) {
+                assertThatThrownBy(() ->
+                                outbox.put(transaction, cluster.bucket("files"), "a", InputStream.nullInputStream()))
+                        .hasMessageContaining("the outbox needs lasting disks");
             }
         }
     }

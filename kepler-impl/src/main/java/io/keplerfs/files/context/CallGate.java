@@ -24,6 +24,12 @@ public final class CallGate {
         backup = Optional.of(lasting);
     }
 
+    /** Whether only the backup keeps the files of this bucket beyond the end of all instances. */
+    public boolean reliesOnBackup(String bucket) {
+        return backup.filter(lasting -> lasting.mayBeNeeded() && lasting.covers(bucket))
+                .isPresent();
+    }
+
     /** Why all calls are refused. Empty once the gate is open. */
     public Optional<String> obstacle() {
         return obstacle;

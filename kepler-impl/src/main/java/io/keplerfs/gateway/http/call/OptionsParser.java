@@ -74,6 +74,9 @@ public final class OptionsParser {
         options = single(headers, InheritHeader.ADDED_ATTRIBUTES, Words::truth).orElse(false)
                 ? options.withAddedAttributes()
                 : options;
+        options = single(headers, InheritHeader.LASTING_PARTS, Words::truth).orElse(false)
+                ? options.withLastingParts()
+                : options;
         options = withVersion(options, headers, options::withVersion, options::retryOf);
         options = query.value(IF_PRESENT, false, Words::truth) ? options.withIfPresent() : options;
         options = query.text(IF_TAG).map(options::withIfTag).orElse(options);
