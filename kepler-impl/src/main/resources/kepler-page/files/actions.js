@@ -115,17 +115,22 @@ export function newFolder(bucket, prefix) {
   ask(FormDialog, { title: 'New folder', action: 'Open folder', fields, accept });
 }
 
+async function requireUnchanged(file) {
+  if ((await refreshFile(file))?.version === file.version) return;
+  throw new Error(`Somebody else wrote or deleted ${nameOf(file)} in the meantime.`);
+}
+
 /** Returns the copy, or null if the user skips it. If somebody else takes the name first, it asks again. */
 async function copyOne(file, target) {
   if (!target) return null;
+  // A bucket with versions would copy a replaced file too. The files of a chosen folder have just been listed.
+  if (!file.chosenKey && !file.isPast) await requireUnchanged(file);
   try {
     const copy = await copyFile(file, target);
     noteWritten(copy);
     return copy;
   } catch (problem) {
-    if (problem.kind === 'not-found' && (await refreshFile(file))?.version !== file.version) {
-      throw new Error(`Somebody else wrote or deleted ${nameOf(file)} in the meantime.`, { cause: problem });
-    }
+    if (problem.kind === 'not-found') await requireUnchanged(file);
     if (problem.kind !== 'precondition-failed') throw problem;
     const [next] = await chooseTargets(target.bucket, [target.key]);
     // A key that may not read the bucket does not see what is in the way.

@@ -65,7 +65,7 @@ export function changeKey(key, note) {
 
 export async function removeKey(key, note) {
   const name = visible(key.name);
-  const text = `All nodes refuse ${key.id} and its links within 5 seconds. This cannot be undone.`
+  const text = `Each node that reaches the others refuses ${key.id} and its links within 5 seconds. This cannot be undone.`
     + (isOwn(key) ? ' You are signed in with this key.' : '');
   dismissOutcomes();
   if (!await ask(Question, { title: `Remove ${name}?`, text, action: 'Remove' })) return;

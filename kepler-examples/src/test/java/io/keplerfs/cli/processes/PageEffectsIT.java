@@ -241,6 +241,17 @@ class PageEffectsIT {
                 "v1.0 (3)/deep/b=v1.0/deep/b");
     }
 
+    @Test
+    void aFileThatWasReplacedMeanwhileIsNotCopiedFromItsOlderVersion() throws Exception {
+        cluster.changeBucket(bucket.name(), settings -> settings.withVersioning(BucketSettings.Versioning.ON));
+        openWith("plan").click("Choose plan").click("Copy to…").fill("dialog input", "copy");
+        put("plan", "text/plain", "later");
+
+        browser.press("Enter").awaitText(".banner", "Somebody else wrote or deleted");
+
+        awaitFiles(bucket, "plan=later");
+    }
+
     private static String share(String name) {
         browser.click(name).click("Share link").awaitTrue("document.getElementsByName('link')[0]?.value");
         return valueOf("link");
