@@ -69,6 +69,9 @@ abstract sealed class OpenFile implements Channel permits AppendingFile, Seekabl
     /** The version that was opened, or stored last. */
     private Optional<FileInfo> seen;
 
+    /** The file that a channel of this file system has stored last under the same name, while this one was open. */
+    private volatile @Nullable VersionId fileOfNeighbour;
+
     private Draft draft;
 
     /** Keeps the name of a new file until the first store. */
@@ -450,6 +453,13 @@ abstract sealed class OpenFile implements Channel permits AppendingFile, Seekabl
 
     /** Empty if the channel belongs to a copy that has given way to a later writer. */
     private Optional<FileInfo> storeChanges(OpenFileState changes, boolean isFragment) throws IOException {
+        Optional<FileInfo> stored = storeUnderName(changes, isFragment);
+        stored.ifPresent(file ->
+                path.getFileSystem().writersOf(path).forEach(writer -> writer.fileOfNeighbour = file.fileId()));
+        return stored;
+    }
+
+    private Optional<FileInfo> storeUnderName(OpenFileState changes, boolean isFragment) throws IOException {
         Reservation held = reservation;
         if (isFragment) {
             newAttributes.put(FileNotes.FRAGMENT, Long.toString(draft.sizeBytes()));
@@ -610,7 +620,8 @@ abstract sealed class OpenFile implements Channel permits AppendingFile, Seekabl
 
     /**
      * Whether a delete of its name ends this writer. One that has opened another file goes on, because that file may have another name by
-     * now. A draft that replaces or creates a file belongs to the name.
+     * now. A draft that replaces or creates a file belongs to the name. A rewrite makes another file only in a bucket, so an appender also
+     * ends with what its own file system has stored.
      *
      * @param deleted empty if the name had no file
      */
@@ -618,7 +629,9 @@ abstract sealed class OpenFile implements Channel permits AppendingFile, Seekabl
         boolean belongsToName = seen.isEmpty() || state == OpenFileState.REPLACING || state == OpenFileState.CREATED;
         return belongsToName
                 ? deleted.isPresent() || state.hasChanges()
-                : deleted.filter(this::hasSeenFileOf).isPresent();
+                : deleted.filter(file -> hasSeenFileOf(file)
+                                || (request.appends() && file.fileId().equals(fileOfNeighbour)))
+                        .isPresent();
     }
 
     /** Whether the next store would create the file if the name had none. */

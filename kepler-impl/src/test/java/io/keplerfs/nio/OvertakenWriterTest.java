@@ -79,6 +79,16 @@ class OvertakenWriterTest {
     }
 
     @Test
+    void aDeleteEndsAnAppenderWhoseFileSystemHasRewrittenTheLog() throws IOException {
+        try (OutputStream log = Files.newOutputStream(mine, CREATE, APPEND)) {
+            Files.writeString(mine, "header");
+            log.write('1');
+            Files.delete(mine);
+        }
+        assertThat(theirs).doesNotExist();
+    }
+
+    @Test
     void aDeleteOfTheNextFileDoesNotHideThatAnEditIsLost() throws IOException {
         FileChannel channel = FileChannel.open(mine, WRITE);
         channel.write(UTF_8.encode("O"));
