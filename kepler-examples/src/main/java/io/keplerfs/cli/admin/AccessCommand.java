@@ -84,7 +84,7 @@ public final class AccessCommand extends ClusterCommand {
         return withKeys(keys -> {
             keys.remove(id);
             output().result(
-                            () -> "removed " + id + ". All nodes refuse it within 5 s",
+                            () -> "removed " + id + ". Each node that reaches the others refuses it within 5 s",
                             () -> BucketsCommand.named("removed", id));
         });
     }
