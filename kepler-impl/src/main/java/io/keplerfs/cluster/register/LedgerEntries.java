@@ -1,5 +1,6 @@
 package io.keplerfs.cluster.register;
 
+import io.keplerfs.base.wire.BucketNames;
 import io.keplerfs.cluster.register.value.ChangeFunction;
 import io.keplerfs.cluster.register.value.Ledger;
 import io.keplerfs.cluster.register.value.Ledger.Verdict;
@@ -86,8 +87,19 @@ final class LedgerEntries {
                 requestOf(one),
                 current,
                 attempts.isNeverChosen,
-                Math.max(historyBeganMillis, mergedMillis),
+                Math.max(Math.max(historyBeganMillis, mergedMillis), recreatedMillis()),
                 beganMillis);
+    }
+
+    /**
+     * An earlier request may have run in a deleted bucket of the same name, whose ledgers are gone. A new request is spared, because the
+     * clock of its client is a little behind that of the cluster.
+     */
+    private long recreatedMillis() {
+        String space = task.key().bucket();
+        return space.startsWith("$")
+                ? 0
+                : Math.min(BucketNames.sinceOf(space), beganMillis - WriteRequest.NEW.toMillis());
     }
 
     /** The verdict that a commit of this request would reach on this value, before it has sent anything. */
@@ -101,7 +113,7 @@ final class LedgerEntries {
         return request.isOnlyCopy() ? request.after(current.ledger().horizonFor(request.id())) : request;
     }
 
-    /** @param missedBeforeMillis the ledger may lack the requests from before this time, because of a merge or a forced view */
+    /** @param missedBeforeMillis the ledger may lack the requests from before this time, as after a merge or a forced view */
     private static Verdict judge(
             WriteRequest request,
             RegisterValue current,
