@@ -4,9 +4,12 @@ import static io.keplerfs.gateway.s3.S3Cluster.ANN;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.keplerfs.cluster.register.value.Ledger;
+import io.keplerfs.gateway.s3.protocol.S3Error;
 import java.util.UUID;
+import java.util.function.IntFunction;
 import org.jspecify.annotations.NullMarked;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.parallel.Execution;
 import org.junit.jupiter.api.parallel.ExecutionMode;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -100,5 +103,42 @@ class SdkRetriesTest {
 
         assertThat(isUnchanged()).isTrue();
         assertThat(retry.text()).contains("<Code>InternalError</Code>");
+    }
+
+    @Test
+    void theRetryOfACopyWhoseSourceIsGoneDoesNotDenyIt() {
+        putLater(0);
+        assertDone(send(Change.COPY, 1));
+        ANN.delete(bucket + "/source").send().hasStatus(204);
+
+        send(Change.COPY, 2).isError(S3Error.INTERNAL_ERROR);
+    }
+
+    /** The first attempt rewrites the object, after which a copy could share its bytes. */
+    @Test
+    void aCopyThatChangesItsOwnSourceMakesOneVersion() {
+        String object = ANN.newVersionedBucket() + "/file";
+        ANN.put(object).body("text").send().isOk();
+        IntFunction<S3Answer> addChecksum = attempt -> send(
+                ANN.put(object).header("x-amz-copy-source", object).header("x-amz-checksum-algorithm", "SHA256"),
+                call,
+                attempt);
+
+        String version = addChecksum.apply(1).isOk().header("x-amz-version-id");
+
+        addChecksum.apply(2).isOk().hasHeader("x-amz-version-id", version);
+    }
+
+    @Test
+    void aSlowCompletionGetsTheRefusalOfItsRetry() {
+        TestUpload upload = new TestUpload(file).put(1, new byte[1]);
+        putLater(1);
+        send(upload.completion().header("If-None-Match", "*"), call, 2).isError(S3Error.PRECONDITION_FAILED);
+        ANN.delete(file).send().hasStatus(204);
+
+        send(upload.completion().header("If-None-Match", "*"), call, 1).isError(S3Error.PRECONDITION_FAILED);
+
+        ANN.get(file).send().isError(S3Error.NO_SUCH_KEY);
+        send(upload.completion(), UUID.randomUUID(), 1).isOk();
     }
 }

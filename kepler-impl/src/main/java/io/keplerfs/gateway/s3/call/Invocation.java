@@ -102,11 +102,21 @@ public record Invocation(Call call, String key, String step) {
 
     /** For a put from a stream, which the node cannot repeat. So a retry looks for an earlier attempt before it begins. */
     public CompletableFuture<PutOptions> namedOrRetried(PutOptions options) {
-        PutOptions named = named(options);
+        return mayBeRetry(call.request()) ? namedAsKept(options) : completedFuture(named(options));
+    }
+
+    /** Names a write as the attempt whose outcome the file keeps, if there is one. That may be a later attempt, which has overtaken this one. */
+    public CompletableFuture<PutOptions> namedAsKept(PutOptions options) {
+        return newId().map(own -> earlier(own)
+                        .thenApply(found -> found.map(options::retryOf).orElseGet(() -> options.withVersion(own))))
+                .orElseGet(() -> completedFuture(options));
+    }
+
+    /** Whether this is a retry, and the file keeps the outcome of an earlier attempt. */
+    public CompletableFuture<Boolean> wasTried() {
         return mayBeRetry(call.request())
-                ? earlier(named.version().orElseThrow())
-                        .thenApply(found -> found.map(options::retryOf).orElse(named))
-                : completedFuture(named);
+                ? earlier(newId().orElseThrow()).thenApply(Optional::isPresent)
+                : completedFuture(false);
     }
 
     /** Makes a change that has no options for an id, such as the creation of a bucket. A retry gets the outcome of an earlier attempt. */

@@ -94,11 +94,11 @@ public final class MultipartCompletion {
                 .addChecksumTo(upload.notesOfObject(), checksum)
                 .withTag(chosen.etag().orElseThrow());
         List<PartChoice> choices = parts.stream().map(PartInfo::choice).toList();
-        PutOptions options = conditions.withNotes(notes);
-        return RepeatedWrite.put(
-                        Invocation.of(call, "completion"),
-                        options,
-                        attempt -> upload.handle().completeAsync(choices, attempt))
+        Invocation invocation = Invocation.of(call, "completion");
+        return invocation
+                .namedAsKept(conditions.withNotes(notes))
+                .thenCompose(options -> RepeatedWrite.put(
+                        invocation, options, attempt -> upload.handle().completeAsync(choices, attempt)))
                 .exceptionallyCompose(Failures.as(
                         InvalidRequestException.class,
                         S3Error.INVALID_PART,

@@ -26,7 +26,7 @@ import java.util.function.Supplier;
  * @param notes all but those that depend on the content
  */
 public record NewObject(String contentType, Map<String, String> metadata, Notes notes, Encryption encryption) {
-    private static final String PUT = "put";
+    static final String PUT = "put";
 
     public static NewObject of(Call call) {
         S3Request request = call.request();

@@ -37,6 +37,15 @@ public final class ObjectCopy {
     private static final List<String> CHANGES =
             List.of(ObjectHeaders.STORAGE_CLASS, CHECKSUM_ALGORITHM, "x-amz-website-redirect-location");
 
+    private static final String JOIN = "join";
+
+    /** The writes by which an earlier attempt of this call has an outcome at the target. Its source may have changed since. */
+    private record Tried(boolean join, boolean rewrite) {
+        boolean any() {
+            return join || rewrite;
+        }
+    }
+
     private final Call call;
     private final S3Request request;
     private final CopySource source;
@@ -56,7 +65,21 @@ public final class ObjectCopy {
     }
 
     public static void serve(Call call) {
-        call.then(CopySource.open(call), source -> new ObjectCopy(call, source).answer());
+        CompletableFuture<Tried> earlier = Invocation.of(call, JOIN)
+                .wasTried()
+                .thenCombine(Invocation.of(call, NewObject.PUT).wasTried(), Tried::new);
+        call.then(earlier, tried -> {
+            CompletableFuture<CopySource> opened = CopySource.open(call)
+                    .exceptionallyCompose(Failures.on(
+                            S3Exception.class, refused -> failedFuture(tried.any() ? notRepeatable() : refused)));
+            call.then(opened, source -> new ObjectCopy(call, source).answer(tried));
+        });
+    }
+
+    /** A refusal would deny a copy that may exist, and a write of another kind would make it again. */
+    private static S3Exception notRepeatable() {
+        return S3Error.INTERNAL_ERROR.because("an earlier attempt may have made this copy, and its source has changed"
+                + " since. Read the object to see what it holds");
     }
 
     private NewObject withSource(NewObject asked) {
@@ -95,14 +118,17 @@ public final class ObjectCopy {
         return value.equals("REPLACE");
     }
 
-    private void answer() {
-        if (isOntoItself() && !changesAnything()) {
+    private void answer(Tried tried) {
+        if (isOntoItself() && !changesAnything() && !tried.any()) {
             throw S3Error.INVALID_REQUEST.because(
                     "a copy onto itself must change the metadata, the tags, the storage class, the"
                             + " redirect, the checksum or the encryption");
         }
         Optional<Encryption> shared =
-                target.encryption().sharing(encryptionOfSource()).filter(same -> keepsChecksum());
+                target.encryption().sharing(encryptionOfSource()).filter(same -> keepsChecksum() && !tried.rewrite);
+        if (shared.isEmpty() && tried.join && !tried.rewrite) {
+            throw notRepeatable();
+        }
         Encryption encryption = shared.orElse(target.encryption());
         CompletableFuture<Written> written = call.exchange()
                 .join(0, () -> shared.isPresent() ? joinOrRewrite(encryption) : rewrite())
@@ -162,7 +188,7 @@ public final class ObjectCopy {
         notes = notes.equals(Notes.NONE)
                 ? ObjectNote.STORAGE_CLASS.set(notes, ObjectHeaders.storageClass(notes))
                 : notes;
-        Invocation invocation = Invocation.of(call, "join");
+        Invocation invocation = Invocation.of(call, JOIN);
         return RepeatedWrite.put(
                         invocation,
                         invocation.named(target.withNotes(notes)
