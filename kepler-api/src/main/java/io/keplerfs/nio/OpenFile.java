@@ -454,8 +454,8 @@ abstract sealed class OpenFile implements Channel permits AppendingFile, Seekabl
     /** Empty if the channel belongs to a copy that has given way to a later writer. */
     private Optional<FileInfo> storeChanges(OpenFileState changes, boolean isFragment) throws IOException {
         Optional<FileInfo> stored = storeUnderName(changes, isFragment);
-        stored.ifPresent(file ->
-                path.getFileSystem().writersOf(path).forEach(writer -> writer.fileOfNeighbour = file.fileId()));
+        stored.ifPresent(
+                file -> path.getFileSystem().writersOf(path).forEach(writer -> writer.fileOfNeighbour = file.fileId()));
         return stored;
     }
 

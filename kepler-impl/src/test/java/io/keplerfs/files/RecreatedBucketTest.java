@@ -23,10 +23,12 @@ class RecreatedBucketTest {
     @BeforeEach
     void recreate() {
         put = VersionId.notBefore(cluster.millis(), 1);
-        cluster.await(cluster.putLater(1, KEY, new byte[1], PutOptions.defaults().withVersion(put)));
-        delete = VersionId.notBefore(cluster.millis(), 2);
         cluster.await(
-                cluster.node(1).bucket().deleteAsync(KEY, DeleteOptions.defaults().withVersion(delete)));
+                cluster.putLater(1, KEY, new byte[1], PutOptions.defaults().withVersion(put)));
+        delete = VersionId.notBefore(cluster.millis(), 2);
+        cluster.await(cluster.node(1)
+                .bucket()
+                .deleteAsync(KEY, DeleteOptions.defaults().withVersion(delete)));
         cluster.pass(Duration.ofMillis(10));
         cluster.await(cluster.node(1).cluster.deleteBucketAsync(VirtualCluster.BUCKET));
         cluster.await(cluster.node(1).cluster.createBucketAsync(VirtualCluster.BUCKET));
@@ -37,8 +39,8 @@ class RecreatedBucketTest {
         cluster.put(1, KEY, "later".getBytes(UTF_8));
         cluster.pass(Duration.ofSeconds(2));
 
-        assertThat(cluster.failureOf(
-                        cluster.putLater(2, KEY, new byte[1], PutOptions.defaults().retryOf(put))))
+        assertThat(cluster.failureOf(cluster.putLater(
+                        2, KEY, new byte[1], PutOptions.defaults().retryOf(put))))
                 .isInstanceOf(IndeterminateException.class);
         assertThat(cluster.failureOf(cluster.node(3)
                         .bucket()
@@ -53,7 +55,8 @@ class RecreatedBucketTest {
         VersionId later = VersionId.notBefore(cluster.millis(), 3);
         cluster.pass(Duration.ofSeconds(2));
 
-        cluster.await(cluster.putLater(2, KEY, new byte[2], PutOptions.defaults().retryOf(later)));
+        cluster.await(
+                cluster.putLater(2, KEY, new byte[2], PutOptions.defaults().retryOf(later)));
 
         assertThat(cluster.get(3, KEY)).hasSize(2);
     }

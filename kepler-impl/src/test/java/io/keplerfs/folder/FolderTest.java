@@ -194,8 +194,8 @@ class FolderTest extends FolderCase {
     @Test
     void aSourceWithoutFilesEmptiesATargetOnlyOnRequest() throws IOException {
         store("top/a", "top/b");
-        Path unmounted = Files.createDirectories(work.resolve("unmounted/lost+found"))
-                .getParent();
+        Path unmounted =
+                Files.createDirectories(work.resolve("unmounted/lost+found")).getParent();
         Path copy = write(work.resolve("copy"), "c");
         Folder empty = Folder.of(newBucket());
 

@@ -402,6 +402,12 @@ public record FileCommitter(
                 terms -> delete(register, WriteCondition.of(options), version, terms));
     }
 
+    /** For a delete that goes on without a caller, and that ends no move. It is never fast. */
+    CompletableFuture<Boolean> deleteAsStep(RegisterKey register, DeleteOptions options, VersionId version) {
+        Terms terms = Terms.of(options, Patience.ENDLESS, options.timeout());
+        return delete(register, WriteCondition.of(options), version, terms);
+    }
+
     /** Deletes the version that is current at the commit. */
     CompletableFuture<Boolean> delete(RegisterKey register, WriteCondition condition, VersionId version, Terms terms) {
         Manifest marker = Manifest.marker(version, WriteTime.now(loop));

@@ -9,8 +9,6 @@ import io.keplerfs.Piece;
 import io.keplerfs.PutOptions;
 import io.keplerfs.Waiting;
 import io.keplerfs.base.async.Futures;
-import io.keplerfs.base.async.Patience;
-import io.keplerfs.cluster.register.Terms;
 import io.keplerfs.files.commit.FileChange;
 import io.keplerfs.files.context.CallContext;
 import io.keplerfs.files.context.WriteCondition;
@@ -94,11 +92,10 @@ record NodeMoveSteps(
     @Override
     public CompletableFuture<Boolean> delete(String key, DeleteOptions options) {
         call.alsoChanges(bucketName, prefix + key);
-        Terms terms = Terms.of(options, Patience.ENDLESS, options.timeout());
         return paths.files()
                 .saveTargetOfMove(bucketName, register(key), options, call)
                 .thenCompose(saved -> newId())
-                .thenCompose(id -> paths.files().delete(register(key), WriteCondition.of(options), id, terms));
+                .thenCompose(id -> paths.files().deleteAsStep(register(key), options, id));
     }
 
     private CompletableFuture<VersionId> newId() {

@@ -34,8 +34,8 @@ record MoveRow(List<Object> ids, @Nullable String key, Map<String, Object> colum
     MoveRow {
         for (String label : List.of("file_name", "content_type", "file_folder")) {
             if (columns.get(label) instanceof byte[]) {
-                throw new InvalidDataAccessApiUsageException(
-                        "the column " + label + " is binary. Convert it to text in FileMove.withColumns, as BIN_TO_UUID does");
+                throw new InvalidDataAccessApiUsageException("the column " + label
+                        + " is binary. Convert it to text in FileMove.withColumns, as BIN_TO_UUID does");
             }
         }
     }

@@ -69,9 +69,9 @@ final class MoveTable {
      */
     List<MoveRow> after(Optional<MoveRow> last) {
         List<Object> parameters = new ArrayList<>();
-        String query =
-                select() + last.map(row -> " WHERE " + laterThan(row, parameters)).orElse("") + " ORDER BY "
-                        + String.join(", ", plan.ids());
+        String query = select()
+                + last.map(row -> " WHERE " + laterThan(row, parameters)).orElse("") + " ORDER BY "
+                + String.join(", ", plan.ids());
         JdbcTemplate statements = statements();
         statements.setMaxRows(PORTION + 1); // The next portion would pass over a twin of the last row.
         List<MoveRow> rows = withAllRows(() -> statements.query(query, this::read, parameters.toArray()));
