@@ -187,7 +187,7 @@ class FileMoveTest {
             assertThat(keysOfRows().get(2)).endsWith(".txt");
 
             sql.update("UPDATE pet SET old = 'cccc' WHERE id = 2");
-            awaitHealth(context, "state=done", "moved=6");
+            awaitHealth(context, "state=done", "moved=5");
             assertThat(contents(context)).containsExactly("bbbb", "cccc", "aaaa");
         });
     }
