@@ -96,6 +96,7 @@ record ObjectImport(
             RestorePlan rules = plan.get();
             Notes notes = rules.withRetention(
                     notesOf(listed, object)
+                            .withHold(object.hold())
                             .withTag(rules.tagOf(check.map(ETagCheck::etag).orElse(""))),
                     clock.wall());
             VersionId id = newIds.get();

@@ -1,6 +1,7 @@
 package io.keplerfs.backup.s3;
 
 import com.google.common.base.Ascii;
+import io.keplerfs.Hold;
 import io.keplerfs.InvalidRequestException;
 import io.keplerfs.NotFoundException;
 import io.keplerfs.backup.site.Site;
@@ -11,10 +12,12 @@ import java.io.Closeable;
 import java.io.IOException;
 import java.io.InputStream;
 import java.time.Instant;
+import java.time.format.DateTimeParseException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.Function;
 import java.util.regex.Pattern;
 
 /**
@@ -44,6 +47,7 @@ public final class S3Source {
      *
      * @param etag without quotes
      * @param description its notes have the headers that the S3 endpoint keeps, and no tags
+     * @param hold the legal hold, and a retention that still runs
      * @param usesKms whether the ETag says nothing of the bytes for that reason
      * @param countsTags whether the server has said that the object has tags
      */
@@ -52,6 +56,7 @@ public final class S3Source {
             long sizeBytes,
             String etag,
             Site.Description description,
+            Hold hold,
             boolean isFromKepler,
             boolean usesKms,
             boolean countsTags,
@@ -151,6 +156,7 @@ public final class S3Source {
                 stored.sizeBytes(),
                 etag,
                 description,
+                holdIn(head),
                 head.headers().firstValue("Server").equals(Optional.of("KeplerFS")),
                 head.headers()
                         .firstValue("x-amz-server-side-encryption")
@@ -159,6 +165,24 @@ public final class S3Source {
                 !head.headers().firstValue("x-amz-tagging-count").orElse("0").equals("0"),
                 link.paced(new ObjectContent(sender, stored.get(), head, stored.sizeBytes(), description, site)
                         .continuing(answer.body())));
+    }
+
+    /** A server leaves these headers out for a key that may not read retentions and legal holds. */
+    private Hold holdIn(ObjectHead head) throws InvalidRequestException {
+        Function<String, String> lock =
+                name -> head.headers().firstValue("x-amz-object-lock-" + name).orElse("");
+        Hold legal = Hold.NONE.withLegal(lock.apply("legal-hold").equals("ON"));
+        if (lock.apply("mode").isEmpty()) {
+            return legal;
+        }
+        try {
+            Instant until = Instant.parse(lock.apply("retain-until-date"));
+            return until.isAfter(link.clock().wall())
+                    ? legal.withRetention(Hold.Mode.valueOf(lock.apply("mode")), until)
+                    : legal;
+        } catch (DateTimeParseException | IllegalArgumentException unknown) {
+            throw new InvalidRequestException(site + " sends a retention that cannot be read", unknown);
+        }
     }
 
     /** The lengths of the parts in which the object was uploaded. Empty if the server does not tell them. */

@@ -427,6 +427,28 @@ class BucketImportTest {
     }
 
     @Test
+    void aHeldObjectKeepsItsHoldOrFails() throws IOException {
+        String lock = "x-amz-object-lock-";
+        Instant until = Instant.parse("2999-01-01T00:00:00Z");
+        source.put("ended", "x").headers =
+                Map.of(lock + "mode", "COMPLIANCE", lock + "retain-until-date", "2001-01-01T00:00:00.000Z");
+        source.put("legal", "x").headers = Map.of(lock + "legal-hold", "ON");
+        source.put("retained", "x").headers =
+                Map.of(lock + "mode", "GOVERNANCE", lock + "retain-until-date", until.toString());
+
+        assertThat(run(plain)).isEqualTo("ended COPIED, legal FAILED, retained FAILED");
+        assertThat(results.get("legal").detail()).contains("Turn holds on");
+
+        cluster.changeBucket(
+                "photos",
+                settings ->
+                        settings.withVersioning(BucketSettings.Versioning.ON).withHolds());
+        assertThat(run(plain)).isEqualTo("ended UNCHANGED, legal COPIED, retained COPIED");
+        assertThat(file("legal").notes().hold()).isEqualTo(Hold.NONE.withLegal(true));
+        assertThat(file("retained").notes().hold()).isEqualTo(Hold.NONE.withRetention(Hold.Mode.GOVERNANCE, until));
+    }
+
+    @Test
     void tagsAreNeverLostInSilence() throws IOException {
         source.name = "a server that does not count tags";
         source.put("a", "a");
