@@ -125,6 +125,9 @@ class ClusterEffectsPageIT {
 
         try {
             browser.awaitText(".drain", "left to check").awaitText(".headline", "Keep node-a running");
+            try (KeplerCluster cluster = nodes.b().connect()) {
+                assertThat(ClusterAdmin.of(cluster).views().status().departed()).isEmpty();
+            }
             browser.assertAccessible("end of a drain").screenshot("real-drain");
         } finally {
             limitCopies(200_000_000);

@@ -265,10 +265,14 @@ class PageEffectsIT {
     }
 
     @Test
-    void theRecipientOfALinkToAReplacedFileGetsAReadablePage() throws Exception {
+    void theRecipientOfALinkToARenamedOrReplacedFileGetsAReadablePage() throws Exception {
         openWith("a.txt");
         String link = share("a.txt");
         String dialog = browser.text("dialog");
+        bucket.move("a.txt", "b.txt");
+        assertThat(follow(link)).startsWith("text/html This file is no longer here");
+        browser.navigate("about:blank");
+        browser.awaitTrue("location.href === 'about:blank'");
         put("a.txt", "text/plain", "replaced");
 
         assertThat(follow(link)).startsWith("text/html This file is no longer here");
@@ -366,6 +370,10 @@ class PageEffectsIT {
             nodes.a().resume();
         }
         browser.reload().awaitElement(".sign-in");
+
+        visitBucket().signIn(ROOT).awaitText("tbody", "private.txt").block("*");
+        browser.click("Sign out").awaitElement(".sign-in");
+        browser.awaitTrue("!(" + ALL_TRACES + ").match(%s)", ROOT + "|private.txt|" + bucket.name());
     }
 
     @Test

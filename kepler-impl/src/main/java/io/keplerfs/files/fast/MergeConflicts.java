@@ -82,6 +82,7 @@ public final class MergeConflicts {
     private static String describe(Map<String, Long> byBucket) {
         long count = byBucket.values().stream().mapToLong(Long::longValue).sum();
         return "this node keeps " + count + (count == 1 ? " version" : " versions")
-                + " that lost when two clusters merged. Promote or drop each one, with 'kepler conflicts' or with bucket.conflicts() in Java";
+                + " that lost when two clusters merged. Promote or drop each one, with 'kepler conflicts'"
+                + " (without a gateway, use bucket.conflicts() in Java)";
     }
 }
