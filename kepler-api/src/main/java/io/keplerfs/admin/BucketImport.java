@@ -126,8 +126,8 @@ public final class BucketImport {
 
     /**
      * Runs the import in this process, with memory that does not grow with the number of objects. It continues past objects that fail
-     * while source and cluster respond, so check {@link Report#isComplete()}. An interrupt ends it. Each new version gets the default
-     * retention of the bucket.
+     * while source and cluster respond, so check {@link Report#isComplete()}. An interrupt ends it. Each new version gets the hold of
+     * its object, or else the default retention of the bucket.
      *
      * @param cluster embedded or remote
      * @param bucket created if it is missing

@@ -119,7 +119,7 @@ class ClusterEffectsPageIT {
 
     @Test
     @Order(5)
-    void theEndOfADrainShowsWhatIsLeft() {
+    void theEndOfADrainShowsWhatIsLeft() throws IOException {
         limitCopies(2_000_000);
         browser.click("node-a").click("Drain…").click("Drain");
 
