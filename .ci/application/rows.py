@@ -82,7 +82,7 @@ ROWS = [
     *(row(verb, f'The {verb} of a fourth node', JoinAndDrain(), OWN, 'rclone', of(SMALL, 2400), of(MB, 120), figure=verb, unit='s')
       for verb in ['join', 'drain']),
     row('sweep', 'A sweep that moves the files to the trash', Sweep(), OWN, 'PostgreSQL', of(SMALL, 2400), of(MEDIUM, 1200), figure='time', unit='s'),
-    row('sweep-p99', 'The p99 of puts during that sweep', Sweep(), OWN, 'no sweep', of(SMALL, 2400, goal=0.5), of(MEDIUM, 1200, goal=0.5),
+    row('sweep-p99', 'The p99 of puts during a sweep', Sweep(), OWN, 'no sweep', of(SMALL, 2400, goal=0.5), of(MEDIUM, 1200, goal=0.5),
         figure='p99', unit='ms'),
     row('backup', 'The first backup, 20 ms away', Backup(), OWN, 'rclone', of(SMALL, 4800, goal=1), of(5 * MB, 48, goal=1), unit='s'),
     row('restore', 'The restore of an application, 20 ms away', Restore(), OWN, 'rclone', of(SMALL, 4800, goal=0.8), of(5 * MB, 48, goal=0.8), unit='s'),

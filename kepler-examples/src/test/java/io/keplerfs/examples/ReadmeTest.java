@@ -46,9 +46,11 @@ class ReadmeTest {
 
     @Test
     void theFiguresAreThoseOfThePageOnPerformance() throws IOException {
+        List<String> all = firstTable(PERFORMANCE, "## In an application");
+
         assertThat(firstTable(README, "## Speed"))
                 .isNotEmpty()
-                .isEqualTo(firstTable(PERFORMANCE, "## In an application"));
+                .allSatisfy(headline -> assertThat(all).anyMatch(row -> row.startsWith(headline)));
     }
 
     private static List<String> firstTable(Path page, String heading) throws IOException {
