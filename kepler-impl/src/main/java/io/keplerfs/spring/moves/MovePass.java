@@ -49,6 +49,11 @@ final class MovePass {
     private static final int MOST_LOGGED = 10;
     private static final String GONE =
             "stays, although its old content has gone. Clear the key if its user has removed it";
+
+    /** The file may be lost, as after a restore. Or this instance has another cluster, such as that of a laptop, and must not take the row. */
+    private static final String NO_FILE =
+            "is missing in this cluster. If it is lost, set the key to '" + MoveRow.REQUEST + "'";
+
     private static final String OR_REQUEST = ", or set the key to '" + MoveRow.REQUEST + "' if it is the right file";
 
     private static final Logger log = LoggerFactory.getLogger(MovePass.class);
@@ -138,8 +143,7 @@ final class MovePass {
         if (row.isUpload()) {
             return compareUpload(row, content);
         } else if (row.movedContent().equals(Optional.of(content))) {
-            // The key may have outlived its file, as after a restore, and the old content is then the only copy.
-            return files.exists(row.presentKey().orElseThrow()) || move(row, content);
+            return files.exists(row.presentKey().orElseThrow()) || conflict(row, NO_FILE);
         } else if (content == NONE || (content == EMPTY && !row.isRequest())) {
             return conflict(row, GONE);
         }
@@ -216,7 +220,7 @@ final class MovePass {
         progress.countMoved();
         row.presentKey().filter(key -> !row.isRequest()).ifPresent(former -> {
             log.info(
-                    "the row {} of {} has given up {}, because that file is outdated or missing",
+                    "the row {} of {} has given up {}, because its old content has changed",
                     Escapes.visible(row.id()),
                     plan.table(),
                     Escapes.visible(UploadPath.withoutName(former)));

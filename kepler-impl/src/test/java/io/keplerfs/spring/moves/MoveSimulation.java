@@ -49,7 +49,7 @@ import org.springframework.transaction.TransactionException;
  *   <li>No move takes a key or an upload away, and none brings a removed file back that a pass has seen in its row.
  *   <li>In the end, each row has the bytes of its last write, or is reported as a conflict, or no pass could see that write.
  *   <li>After the conflicts are resolved as the manual says, the move is done.
- *   <li>A moved file that the cluster has lost is stored again.
+ *   <li>A moved file that the cluster lacks is a conflict, and is stored again only on request.
  *   <li>Each fault leaves at most one file of which no sweep learns.
  *   <li>An operator who then clears or empties the old content, in batches, changes no key.
  * </ul>
@@ -320,11 +320,15 @@ final class MoveSimulation {
     private void loseFile() {
         int id = ROWS - 1;
         Bucket files = cluster().bucket(FOLDER.bucket());
-        call(() -> files.delete(Objects.requireNonNull(column("photo", id))));
+        String key = Objects.requireNonNull(column("photo", id));
+        call(() -> files.delete(key));
         settle();
-        require(
-                isDone && call(() -> files.exists(Objects.requireNonNull(column("photo", id)))),
-                "the row " + id + " names a missing file, and health says " + health);
+        require(!isDone, "the row " + id + " names a missing file, and health says " + health);
+        require(key.equals(column("photo", id)), "the row " + id + " has given up a key that another cluster may have");
+
+        sql.update("UPDATE pet SET photo = 'move' WHERE id = ?", id);
+        settle();
+        require(isDone && served(id).equals(lastWrites.get(id)), "the lost file is not stored again: " + health);
     }
 
     /** Among the drawn writes, a removal is seldom the last one of a row that a pass has seen. */
