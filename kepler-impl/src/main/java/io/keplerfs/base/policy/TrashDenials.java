@@ -7,8 +7,8 @@ import java.util.Optional;
 import org.jspecify.annotations.NullMarked;
 
 /**
- * Extends the Deny statements of a bucket to its trash. A file there counts as the same key in the bucket, a variant as its original, and a
- * listing as one of the bucket. The other files and the settings of the trash belong to the sweeps, and no statement reaches them.
+ * Extends the Deny statements of a bucket to the reads of its trash. A file there counts as the same key in the bucket, a variant as its
+ * original, and a listing as one of the bucket. No statement reaches the other files or any change, which remote sweeps and variants need.
  */
 @NullMarked
 record TrashDenials(String bucket, List<Statement> statements) {
@@ -21,6 +21,8 @@ record TrashDenials(String bucket, List<Statement> statements) {
         Optional<String> key = keyIn(request);
         if (key.isEmpty()) {
             return request.action().startsWith("s3:List") && denies(request.about(bucket), evaluation);
+        } else if (!request.action().startsWith("s3:GetObject")) {
+            return false;
         } else if (!key.get().startsWith(Variants.FOLDER)) {
             return isUpload(key.get()) && denies(about(key.get(), request), evaluation);
         }

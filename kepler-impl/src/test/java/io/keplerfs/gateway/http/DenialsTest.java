@@ -254,13 +254,13 @@ class DenialsTest {
         assertDenied(
                 () -> trash.get("hr/former"),
                 () -> trash.get(variant),
-                () -> trash.put(variant, CONTENT),
                 () -> trash.listPage(ListOptions.prefix("")),
                 () -> trash.listPage(ListOptions.prefix(".kepler")),
                 () -> trash.listPage(ListOptions.prefix(Variants.FOLDER + "app/file/")));
         assertThat(trash.get("open/former")).isEqualTo(CONTENT);
         assertThat(trash.list("open/")).hasSize(1);
         assertThat(trash.list(UploadPath.STATES)).hasSize(1);
+        assertThat(trash.put("hr/swept", CONTENT).sizeBytes()).isOne();
     }
 
     @Test
