@@ -16,7 +16,6 @@ import io.keplerfs.nio.protocol.FileLocks;
 import io.keplerfs.nio.protocol.FileNotes;
 import io.keplerfs.nio.protocol.Repeats;
 import io.keplerfs.nio.protocol.Reservations.Reservation;
-import io.keplerfs.values.VersionId;
 import io.keplerfs.work.Interrupts;
 import io.keplerfs.work.Interrupts.Step;
 import java.io.IOException;
@@ -69,8 +68,8 @@ abstract sealed class OpenFile implements Channel permits AppendingFile, Seekabl
     /** The version that was opened, or stored last. */
     private Optional<FileInfo> seen;
 
-    /** The file that a channel of this file system has stored last under the same name, while this one was open. */
-    private volatile @Nullable VersionId fileOfNeighbour;
+    /** Whether its own file system has put another file under the name since then. */
+    private volatile boolean isReplacedHere;
 
     private Draft draft;
 
@@ -454,8 +453,9 @@ abstract sealed class OpenFile implements Channel permits AppendingFile, Seekabl
     /** Empty if the channel belongs to a copy that has given way to a later writer. */
     private Optional<FileInfo> storeChanges(OpenFileState changes, boolean isFragment) throws IOException {
         Optional<FileInfo> stored = storeUnderName(changes, isFragment);
-        stored.ifPresent(
-                file -> path.getFileSystem().writersOf(path).forEach(writer -> writer.fileOfNeighbour = file.fileId()));
+        if (stored.filter(file -> !hasSeenFileOf(file)).isPresent()) {
+            path.getFileSystem().writersOf(path).forEach(writer -> writer.isReplacedHere = true);
+        }
         return stored;
     }
 
@@ -493,6 +493,7 @@ abstract sealed class OpenFile implements Channel permits AppendingFile, Seekabl
         become(Event.SYNC);
         newAttributes.clear();
         seen = Optional.of(version);
+        isReplacedHere = false;
         storedSize.stored(version.sizeBytes());
         replaceDraft(version);
     }
@@ -615,13 +616,14 @@ abstract sealed class OpenFile implements Channel permits AppendingFile, Seekabl
                 || (seen.isEmpty() && !request.options().contains(StandardOpenOption.CREATE_NEW));
         if (wouldOverwrite && isWriterOf(name)) {
             unlink();
+        } else if (isWriterOf(name)) {
+            isReplacedHere = true;
         }
     }
 
     /**
      * Whether a delete of its name ends this writer. One that has opened another file goes on, because that file may have another name by
-     * now. A draft that replaces or creates a file belongs to the name. A rewrite makes another file only in a bucket, so an appender also
-     * ends with what its own file system has stored.
+     * now. A draft that replaces or creates a file belongs to the name. So does an appender whose own file system has replaced its file.
      *
      * @param deleted empty if the name had no file
      */
@@ -629,8 +631,7 @@ abstract sealed class OpenFile implements Channel permits AppendingFile, Seekabl
         boolean belongsToName = seen.isEmpty() || state == OpenFileState.REPLACING || state == OpenFileState.CREATED;
         return belongsToName
                 ? deleted.isPresent() || state.hasChanges()
-                : deleted.filter(file -> hasSeenFileOf(file)
-                                || (request.appends() && file.fileId().equals(fileOfNeighbour)))
+                : deleted.filter(file -> hasSeenFileOf(file) || (request.appends() && isReplacedHere))
                         .isPresent();
     }
 

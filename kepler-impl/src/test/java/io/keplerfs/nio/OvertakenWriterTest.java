@@ -2,6 +2,7 @@ package io.keplerfs.nio;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.nio.file.StandardCopyOption.ATOMIC_MOVE;
+import static java.nio.file.StandardCopyOption.REPLACE_EXISTING;
 import static java.nio.file.StandardOpenOption.APPEND;
 import static java.nio.file.StandardOpenOption.CREATE;
 import static java.nio.file.StandardOpenOption.READ;
@@ -78,10 +79,16 @@ class OvertakenWriterTest {
         assertThat(theirs).hasContent("12");
     }
 
-    @Test
-    void aDeleteEndsAnAppenderWhoseFileSystemHasRewrittenTheLog() throws IOException {
+    @ParameterizedTest
+    @ValueSource(strings = {"write", "copy", "move"})
+    void aDeleteEndsAnAppenderWhoseFileSystemHasReplacedTheLog(String call) throws IOException {
+        Path other = Files.writeString(mine.resolveSibling("header"), "header");
         try (OutputStream log = Files.newOutputStream(mine, CREATE, APPEND)) {
-            Files.writeString(mine, "header");
+            switch (call) {
+                case "write" -> Files.writeString(mine, "header");
+                case "copy" -> Files.copy(other, mine, REPLACE_EXISTING);
+                default -> Files.move(other, mine, REPLACE_EXISTING);
+            }
             log.write('1');
             Files.delete(mine);
         }
