@@ -16,6 +16,7 @@ import io.keplerfs.nio.protocol.FileLocks;
 import io.keplerfs.nio.protocol.FileNotes;
 import io.keplerfs.nio.protocol.Repeats;
 import io.keplerfs.nio.protocol.Reservations.Reservation;
+import io.keplerfs.values.VersionId;
 import io.keplerfs.work.Interrupts;
 import io.keplerfs.work.Interrupts.Step;
 import java.io.IOException;

@@ -1,5 +1,6 @@
 package io.keplerfs.files;
 
+import io.keplerfs.IndeterminateException;
 import io.keplerfs.InvalidRequestException;
 import io.keplerfs.ListOptions;
 import io.keplerfs.PartLayout;
@@ -11,6 +12,7 @@ import io.keplerfs.Waiting;
 import io.keplerfs.base.async.ClientRequest;
 import io.keplerfs.base.async.Futures;
 import io.keplerfs.base.async.Patience;
+import io.keplerfs.cluster.register.value.WriteRequest;
 import io.keplerfs.files.admission.Demand;
 import io.keplerfs.files.context.AsyncCalls;
 import io.keplerfs.files.context.CallGate;
@@ -56,6 +58,14 @@ record EmbeddedPartUploads(String bucket, FileServices services, AsyncCalls asyn
             return check(file, layout)
                     .thenCompose(allowed -> services.uploads.nextId())
                     .thenCompose(unique -> create(nameOf(file, unique), file, layout, Optional.empty()));
+        }
+        long nowMillis = async.loop().time().millis();
+        if (WriteRequest.of(request.orElseThrow(), id, nowMillis).notBeforeMillis()
+                < WriteRequest.recreatedMillis(file.register().bucket(), nowMillis)) {
+            return CompletableFuture.failedFuture(new IndeterminateException(
+                    "this request may have begun an upload before the bucket " + bucket
+                            + " was created again. Begin the upload with a new request",
+                    id));
         }
         PartUploadName name = nameOf(file, id);
         return services.answers.orFirstAnswer(

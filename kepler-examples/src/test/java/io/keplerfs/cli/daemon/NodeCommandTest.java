@@ -126,7 +126,7 @@ class NodeCommandTest {
                 .contains(
                         "node-a",
                         "http://127.0.0.1:3001",
-                        "SEEDS=127.0.0.1:4000",
+                        "127.0.0.1:4000   give every node all such addresses in SEEDS",
                         Path.of("data", "node-a").toString(),
                         "Ctrl-C",
                         "open to every caller");

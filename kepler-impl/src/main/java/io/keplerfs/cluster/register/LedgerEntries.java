@@ -1,6 +1,5 @@
 package io.keplerfs.cluster.register;
 
-import io.keplerfs.base.wire.BucketNames;
 import io.keplerfs.cluster.register.value.ChangeFunction;
 import io.keplerfs.cluster.register.value.Ledger;
 import io.keplerfs.cluster.register.value.Ledger.Verdict;
@@ -87,19 +86,10 @@ final class LedgerEntries {
                 requestOf(one),
                 current,
                 attempts.isNeverChosen,
-                Math.max(Math.max(historyBeganMillis, mergedMillis), recreatedMillis()),
+                Math.max(
+                        Math.max(historyBeganMillis, mergedMillis),
+                        WriteRequest.recreatedMillis(task.key().bucket(), beganMillis)),
                 beganMillis);
-    }
-
-    /**
-     * An earlier request may have run in a deleted bucket of the same name, whose ledgers are gone. A new request is spared, because the
-     * clock of its client is a little behind that of the cluster.
-     */
-    private long recreatedMillis() {
-        String space = task.key().bucket();
-        return space.startsWith("$")
-                ? 0
-                : Math.min(BucketNames.sinceOf(space), beganMillis - WriteRequest.NEW.toMillis());
     }
 
     /** The verdict that a commit of this request would reach on this value, before it has sent anything. */

@@ -2,6 +2,7 @@ package io.keplerfs.cluster.register.value;
 
 import io.keplerfs.base.async.ClientRequest;
 import io.keplerfs.base.ids.InvocationIds;
+import io.keplerfs.base.wire.BucketNames;
 import io.keplerfs.base.wire.WireReader;
 import io.keplerfs.base.wire.WireWriter;
 import io.keplerfs.values.VersionId;
@@ -69,6 +70,14 @@ public record WriteRequest(
                 client.isRetry() ? 0 : sentAt,
                 false,
                 client.isStep());
+    }
+
+    /**
+     * A request from before this time may have run in a deleted bucket of the same name, whose ledgers are gone. A {@linkplain #NEW new}
+     * request is spared, because the clock of its client is a little behind that of the cluster.
+     */
+    public static long recreatedMillis(String space, long nowMillis) {
+        return space.startsWith("$") ? 0 : Math.min(BucketNames.sinceOf(space), nowMillis - NEW.toMillis());
     }
 
     /** One random id in 262,000 reads as a time, mostly as one that is thousands of years ahead. */
