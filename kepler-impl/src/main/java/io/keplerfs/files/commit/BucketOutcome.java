@@ -48,6 +48,16 @@ final class BucketOutcome implements ChangeFunction {
                 .toBytes());
     }
 
+    /** Whether a change has happened and was replaced, and the ledger has lost its result, as in a merge. */
+    static boolean isForgotten(RegisterValue value, VersionId write) {
+        return value.hasLedger()
+                && !value.id().equals(write)
+                && value.ledger()
+                        .find(write)
+                        .map(entry -> entry.outcome().length == 0)
+                        .orElseGet(() -> value.names(write));
+    }
+
     /**
      * The bucket as a change has left it, although later ones may have followed. Empty if it is gone and the ledger has no details.
      *

@@ -48,6 +48,13 @@ class WorldTest {
                         .cleaningUp()));
     }
 
+    /** One repeats the beginning of an upload in a re-created bucket, and one a change of settings after a merge. */
+    @Test
+    void plansThatHaveFoundRepeatedRecordsPass() {
+        Simulation.check(Plan.of(202701080019L));
+        Simulation.check(Plan.of(202701080545L));
+    }
+
     /** Puts store files inline that appends, joins and versions would store in chunks. */
     @Test
     @Tag("seeds")

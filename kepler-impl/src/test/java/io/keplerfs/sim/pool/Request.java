@@ -57,6 +57,9 @@ final class Request {
     /** Whether it travels as the only file of a bulk request. */
     private final boolean isBulk;
 
+    /** Whoever meets a move sends its copy again under the same id, so the ledger keeps no refusal, and its reason can change. */
+    private final boolean isStepOfMove;
+
     private @Nullable String answer;
 
     private Request(
@@ -77,6 +80,7 @@ final class Request {
         hasLedger = pool.plan.hasLedger(origin);
         Optional<VersionId> chosen = idIn(arguments);
         id = chosen.orElseGet(ids);
+        isStepOfMove = chosen.isPresent() && !isWholeCall && name().equals("joinAsync");
         isBulk = fitsBulk(isWholeCall) && pool.world.oneIn(3);
         boolean tellsTime = isBulk || chosen.isPresent() || id.notBeforeMillis().isEmpty();
         firstSentMillis = origin.clusterMillis();
@@ -253,7 +257,9 @@ final class Request {
         if (!isDefinite(failure)) {
             return;
         }
-        String told = failure == null ? describe(value) : failure.getClass().getSimpleName();
+        String told = failure == null
+                ? describe(value)
+                : isStepOfMove ? "refused" : failure.getClass().getSimpleName();
         if (answer == null) {
             answer = told;
         } else if (hasLedger) {
