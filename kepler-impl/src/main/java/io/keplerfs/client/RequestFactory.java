@@ -575,9 +575,15 @@ final class RequestFactory {
         return now.isPresent() ? SlotId.first(random.nextLong()).at(now.getAsLong()) : randomVersion();
     }
 
-    /** For the begin of an upload and for its parts. A caller that has chosen an id means that of the file. */
+    /**
+     * For the begin of an upload and for its parts. A caller that has chosen an id means that of the file. A retry stays one, or the node
+     * would check its condition early, against the file of the first attempt.
+     */
     PutOptions withOwnId(PutOptions options) {
-        return options.version().isEmpty() ? options : options.withVersion(newVersion());
+        if (options.version().isEmpty()) {
+            return options;
+        }
+        return options.isRetry() ? options.retryOf(newVersion()) : options.withVersion(newVersion());
     }
 
     /** As {@link #newVersion}, in a slot that {@link GatewayRequest#ended} returns. The answer to a fast write is not its outcome. */
