@@ -415,11 +415,17 @@ public final class Pool {
             Throwable failure = world.failureOf(result).orElse(null);
             if (failure == null) {
                 return result.join();
-            } else if (seconds > 64 || !(failure instanceof IOException || failure instanceof Killed)) {
+            } else if (seconds > (isBehindMove(failure) ? 256 : 64)
+                    || !(failure instanceof IOException || failure instanceof Killed)) {
                 world.violation(otherwise + ": " + Throwables.getStackTraceAsString(failure));
             }
             world.pass(Duration.ofSeconds(seconds));
         }
+    }
+
+    /** No node can complete the move of a wrapper, so it is cancelled after five minutes. See docs/java/nio.md#copies-and-moves. */
+    private static boolean isBehindMove(Throwable failure) {
+        return failure instanceof UnavailableException && failure.getMessage().contains("is part of a move");
     }
 
     /** A bucket that has begun to encrypt refuses the plain uploads that are still open. */
