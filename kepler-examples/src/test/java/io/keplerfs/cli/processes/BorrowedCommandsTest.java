@@ -71,7 +71,7 @@ class BorrowedCommandsTest {
             sync s3://@/src ~/dst --delete --exclude cache/*         | aws s3 sync s3://@/src ~/dst --delete --exclude cache/*
             sync s3://@/src s3://@/dst --delete                      | aws s3 sync s3://@/src s3://@/dst --delete
             sync ~/src s3://@ --delete                               | aws s3 sync ~/src s3://@ --delete
-            sync ~/empty s3://@/dst --delete                         | aws s3 sync ~/empty s3://@/dst --delete
+            sync ~/empty s3://@/dst --delete --yes                   | aws s3 sync ~/empty s3://@/dst --delete
             sync ~/src s3://@/dst --delete --include *.jpg           | aws s3 sync ~/src s3://@/dst --delete --exclude * --include *.jpg
             sync ~/src s3://@/dst --exclude *.tmp --exclude !keep.tmp | aws s3 sync ~/src s3://@/dst --exclude *.tmp --include *keep.tmp
             put -r ~/src s3://@/dst                                  | aws s3 cp --recursive ~/src s3://@/dst
@@ -119,6 +119,7 @@ class BorrowedCommandsTest {
     @CsvSource(delimiter = '|', textBlock = """
             sync ~/src s3://@/dst --exclude * --include *.jpg          | aws s3 sync ~/src s3://@/dst --exclude * --include *.jpg
             rm --recursive s3://@/src --exclude *.tmp --include c.tmp  | aws s3 rm --recursive s3://@/src --exclude *.tmp --include c.tmp
+            sync ~/empty s3://@/dst --delete                           | aws s3 sync ~/empty s3://@/dst --delete
             sync s3://@/missing ~/dst --delete                         | aws s3 sync s3://@/missing ~/dst --delete
             cp --recursive ~/src s3://@/dst                            | aws s3 cp --recursive ~/src s3://@/dst
             mv --recursive s3://@/src ~/dst                            | aws s3 mv --recursive s3://@/src ~/dst
