@@ -1,6 +1,5 @@
 package io.keplerfs.spring.testnode;
 
-import com.google.common.collect.Streams;
 import io.keplerfs.KeplerOptions;
 import java.nio.file.Path;
 import java.security.SecureRandom;
@@ -10,6 +9,7 @@ import java.util.Map;
 import java.util.UUID;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
+import java.util.stream.StreamSupport;
 import javax.crypto.SecretKey;
 import javax.crypto.spec.SecretKeySpec;
 import org.springframework.beans.factory.support.DefaultSingletonBeanRegistry;
@@ -95,7 +95,8 @@ public final class TestNode {
 
     private static boolean hasKeyFile(Environment environment) {
         ConfigurationPropertyName name = ConfigurationPropertyName.of("kepler.s3.key-file");
-        return Streams.stream(ConfigurationPropertySources.get(environment))
+        return StreamSupport.stream(
+                        ConfigurationPropertySources.get(environment).spliterator(), false)
                 .anyMatch(source -> source.getConfigurationProperty(name) != null);
     }
 
