@@ -1,8 +1,8 @@
 package io.keplerfs.spring;
 
-import com.google.common.base.Suppliers;
 import io.keplerfs.KeplerCluster;
 import io.keplerfs.KeplerNode;
+import io.keplerfs.base.async.Lazy;
 import io.keplerfs.inner.SweptPath;
 import io.keplerfs.inner.UploadPath;
 import io.keplerfs.jdbc.UploadSweeper;
@@ -73,7 +73,7 @@ final class UploadSweeps implements SmartLifecycle, AutoCloseable {
         this.clusters = clusters;
         this.beans = beans;
         this.ownName = ownName;
-        this.attachments = Suppliers.memoize(this::findAttachments);
+        this.attachments = Lazy.of(this::findAttachments);
         this.entries = new ConcurrentSkipListMap<>(UploadSettings.all(properties));
         entries.forEach((name, entry) -> protect(name, entry.path(), KeplerProperties.PREFIX + entry.property()));
     }

@@ -1,6 +1,6 @@
 package io.keplerfs.cluster.register.value;
 
-import com.google.common.base.Suppliers;
+import io.keplerfs.base.async.Lazy;
 import io.keplerfs.values.VersionId;
 import java.util.function.Supplier;
 
@@ -17,7 +17,7 @@ public final class StoredLedger {
     }
 
     StoredLedger(byte[] bytes, VersionId ofValue, boolean isOfFirstValue) {
-        this.ledger = Suppliers.memoize(() -> Ledger.decode(bytes, ofValue));
+        this.ledger = Lazy.of(() -> Ledger.decode(bytes, ofValue));
         this.isOfFirstValue = isOfFirstValue;
     }
 
