@@ -1,6 +1,7 @@
 package io.keplerfs.sim.paths;
 
 import com.google.common.base.Throwables;
+import io.keplerfs.cluster.view.release.Release;
 import io.keplerfs.sim.plans.SeedRuns;
 import io.keplerfs.sim.whole.WholeNode;
 import io.keplerfs.sim.whole.World;
@@ -17,26 +18,27 @@ final class PathsSimulation {
 
     /** Returns the workload after its check. Its world has the violations. */
     static PathsWorkload run(long seed) {
-        return runOnNewNodes(seed, new PathsWorkload(new World(seed), BUCKET, Optional.empty()));
+        return runOnNewNodes(seed, Release.THIS, new PathsWorkload(new World(seed), BUCKET, Optional.empty()));
     }
 
     static PathsWorkload run(long seed, Focus focus) {
-        return runOnNewNodes(seed, new PathsWorkload(new World(seed), BUCKET, Optional.of(focus)));
+        return runOnNewNodes(seed, Release.THIS, new PathsWorkload(new World(seed), BUCKET, Optional.of(focus)));
     }
 
     static PathsWorkload run(long seed, ScriptedRace race) {
-        return runOnNewNodes(seed, new PathsWorkload(new World(seed), BUCKET, Optional.of(race.focus())) {
-            @Override
-            public CompletableFuture<?> step() {
-                return race.run(newRound());
-            }
-        });
+        return runOnNewNodes(
+                seed, race.release(), new PathsWorkload(new World(seed), BUCKET, Optional.of(race.focus())) {
+                    @Override
+                    public CompletableFuture<?> step() {
+                        return race.run(newRound());
+                    }
+                });
     }
 
-    private static PathsWorkload runOnNewNodes(long seed, PathsWorkload workload) {
+    private static PathsWorkload runOnNewNodes(long seed, Release release, PathsWorkload workload) {
         World world = workload.world;
         return run(workload, () -> {
-            found(world, seed % 8 == 2 ? 3 : 1);
+            found(world, release, seed % 8 == 2 ? 3 : 1);
             if (seed % 16 == 2) {
                 WholeNode visitor = world.newNode(false);
                 visitor.ownsData = false;
@@ -47,9 +49,10 @@ final class PathsSimulation {
         });
     }
 
-    private static void found(World world, int size) {
+    private static void found(World world, Release release, int size) {
         for (int number = 0; number < size; number++) {
             WholeNode node = world.newNode(number == 0);
+            node.release = release;
             node.hasKeys = true;
             node.start();
         }

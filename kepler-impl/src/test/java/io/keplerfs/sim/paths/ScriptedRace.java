@@ -3,6 +3,8 @@ package io.keplerfs.sim.paths;
 import static java.nio.file.StandardCopyOption.ATOMIC_MOVE;
 
 import io.keplerfs.KeplerException;
+import io.keplerfs.cluster.view.release.Release;
+import io.keplerfs.sim.whole.OldFormats;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
@@ -49,8 +51,13 @@ enum ScriptedRace {
             read.finish();
         }
     },
-    /** A reader makes the copy of a move, and a put replaces that before the mover looks. */
+    /** A reader makes the copy of a move, and a put replaces that before the mover looks. From level 7 on, the ledger tells the mover. */
     PUT_OVER_THE_COPY_OF_A_HELPER("a", "b") {
+        @Override
+        Release release() {
+            return OldFormats.LAST_RELEASE;
+        }
+
         @Override
         void play(Round round, BucketCaller direct, PathCaller other) throws KeplerException {
             direct.put(target);
@@ -82,6 +89,10 @@ enum ScriptedRace {
 
     /** Begins when the source exists. */
     abstract void play(Round round, BucketCaller direct, PathCaller other) throws KeplerException;
+
+    Release release() {
+        return Release.THIS;
+    }
 
     /** A script cannot hold the steps that a node takes. */
     Focus focus() {
