@@ -261,7 +261,7 @@ final class Erasure {
 
     /** Two dates may come from the clocks of two machines, so they count only where a time of the cluster is missing. */
     private static boolean isAfter(Optional<Long> millis, Instant date, Optional<Long> otherMillis, Instant otherDate) {
-        return millis.isPresent() && otherMillis.isPresent()
+        return (millis.isPresent() && otherMillis.isPresent())
                 ? millis.get() > otherMillis.get()
                 : date.isAfter(otherDate);
     }
