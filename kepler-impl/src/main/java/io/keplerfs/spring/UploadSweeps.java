@@ -1,8 +1,8 @@
 package io.keplerfs.spring;
 
+import com.google.common.base.Suppliers;
 import io.keplerfs.KeplerCluster;
 import io.keplerfs.KeplerNode;
-import io.keplerfs.base.async.Lazy;
 import io.keplerfs.inner.SweptPath;
 import io.keplerfs.inner.UploadPath;
 import io.keplerfs.jdbc.UploadSweeper;
@@ -64,6 +64,7 @@ final class UploadSweeps implements SmartLifecycle, AutoCloseable {
     private volatile boolean isRunning;
 
     /** @param ownName lets Spring close the sweepers before their cluster */
+    @SuppressWarnings("UnnecessaryMethodReference") // In the Android flavour, Guava's supplier is none of the JDK.
     UploadSweeps(
             KeplerProperties properties,
             ObjectProvider<KeplerCluster> clusters,
@@ -73,7 +74,7 @@ final class UploadSweeps implements SmartLifecycle, AutoCloseable {
         this.clusters = clusters;
         this.beans = beans;
         this.ownName = ownName;
-        this.attachments = Lazy.of(this::findAttachments);
+        this.attachments = Suppliers.memoize(this::findAttachments)::get;
         this.entries = new ConcurrentSkipListMap<>(UploadSettings.all(properties));
         entries.forEach((name, entry) -> protect(name, entry.path(), KeplerProperties.PREFIX + entry.property()));
     }
