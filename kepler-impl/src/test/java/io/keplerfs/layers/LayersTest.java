@@ -78,7 +78,7 @@ class LayersTest {
                     "cluster.register.value",
                     "BallotWindow ChangeFunction ChangeResult HybridClock Ledger ListResult ReadResult RegisterValue Summary"
                             + " SpaceUse WriteFateResult WriteRequest"),
-            entry("cluster.register.level6", "AcceptedWrites DeleteFindings FastWriteDoubts Recollection SpentIds"),
+            entry("cluster.register.level6", "AcceptedWrites DeleteFindings FastWriteDoubts LateCopies SpentIds"),
             entry("cluster.view.policy", "Autopilot Candidacy DiskRules"),
             entry("cluster.view.release", "BackupDuty LevelStatus Release"),
             entry("cluster.repair.audit", "ManifestAudit PeriodicWalk Scrub VersionChunks"),

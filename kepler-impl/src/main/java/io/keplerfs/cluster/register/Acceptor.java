@@ -50,7 +50,7 @@ public final class Acceptor {
         }
         WriteHistory history = WriteHistory.decode(row.memory());
         return Step.to(
-                new RegisterRow(row.key(), ballot, row.accepted(), row.value(), row.memory(), row.listedBytes()),
+                promising(row, ballot),
                 new Promised(
                         row.accepted(),
                         !history.inherited(),
@@ -181,14 +181,6 @@ public final class Acceptor {
                 || (row.accepted().compareTo(base) <= 0
                         && history.fence() <= value.fence()
                         && (value.hasLedger() || !AcceptedWrites.remembers(history, value.id())));
-    }
-
-    /** Refuses a write that this owner has accepted before. It promises a higher ballot, so a late accept gets an ordinary refusal. */
-    static Step refuseRepetition(RegisterRow row, Ballot ballot) {
-        Ballot above = new Ballot(ballot.time() + 1, ballot.node());
-        return Step.to(
-                new RegisterRow(row.key(), above, row.accepted(), row.value(), row.memory(), row.listedBytes()),
-                new RegisterAnswer.Repeated());
     }
 
     /** Makes the value of a delta. A ballot has only one value, and the checksum finds a base that was damaged on either side. */

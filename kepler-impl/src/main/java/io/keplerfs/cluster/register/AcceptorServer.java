@@ -294,7 +294,7 @@ public record AcceptorServer(
             return occupied.get();
         }
         if (!value.hasLedger() && olderWrites.isUnaskedRepetition(row, accept.ballot(), base != null, value)) {
-            return Acceptor.refuseRepetition(row, accept.ballot());
+            return Acceptor.Step.to(OlderWrites.afterRepetition(row, accept.ballot()), new RegisterAnswer.Repeated());
         }
         if (hasRoom(row, accept)) {
             byte[] stored = hides.test(accept.key(), value) ? RegisterValue.hide(accept.value()) : accept.value();

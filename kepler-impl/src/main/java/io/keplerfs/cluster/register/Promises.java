@@ -37,17 +37,15 @@ record Promises(OwnerSets owners, Map<NodeId, Promised> answers) {
 
     /** The value of that ballot at format level 6, with the highest fencing token of all. */
     RegisterValue withHighestFence() {
-        Ballot newest = Ballot.ZERO;
-        RegisterValue current = RegisterValue.NONE;
+        return accepted().fenced(highestFence());
+    }
+
+    private long highestFence() {
         long fence = 0;
         for (Promised promise : answers.values()) {
             fence = Math.max(fence, promise.fence());
-            if (promise.accepted().compareTo(newest) > 0) {
-                newest = promise.accepted();
-                current = RegisterValue.decode(promise.value());
-            }
         }
-        return current.fenced(fence);
+        return fence;
     }
 
     /** The value of that ballot as the owners have it. */
@@ -65,12 +63,10 @@ record Promises(OwnerSets owners, Map<NodeId, Promised> answers) {
             return newest;
         }
         Horizons horizons = Horizons.NONE;
-        long fence = 0;
         for (Promised promise : answers.values()) {
             horizons = new Horizons(
                     Math.max(horizons.floorMillis(), promise.horizons().floorMillis()),
                     Math.max(horizons.hiddenUpToMillis(), promise.horizons().hiddenUpToMillis()));
-            fence = Math.max(fence, promise.fence());
         }
         if (newest.isNone()) {
             return newest.withLedger(Ledger.EMPTY.forgetting(horizons.floorMillis()));
@@ -85,7 +81,7 @@ record Promises(OwnerSets owners, Map<NodeId, Promised> answers) {
                 .filter(newest::isOvertakenIn)
                 .orElseGet(() -> covering(hidden, newest, hasAllLedgers));
         return whole.withLedger(whole.ledger().forgetting(horizons.latestMillis()))
-                .fenced(fence);
+                .fenced(highestFence());
     }
 
     /** Without all ledgers, nobody can tell which of the older values was chosen. */

@@ -60,17 +60,6 @@ public record Terms(
         return new Terms(options.isRetry(), all, BallotWindow.ANY, patience, WriteRoute.HERE, left);
     }
 
-    /**
-     * Whether the owners may have forgotten another copy of the client's request for this write. That is ruled out only while the request
-     * is {@linkplain Registers#NEW new}.
-     */
-    public boolean mayBeLateCopy(VersionId write, long nowMillis) {
-        return clientOf(write)
-                .filter(request -> request.isRetry()
-                        || Math.abs(nowMillis - request.timeOf(write).orElse(0)) > Registers.NEW.toMillis())
-                .isPresent();
-    }
-
     /** The write as the ledger judges it. */
     public WriteRequest requestOf(VersionId write, long nowMillis) {
         WriteRequest asked = request.or(() -> clientOf(write).map(client -> WriteRequest.of(client, write, nowMillis)))

@@ -1,6 +1,7 @@
 package io.keplerfs.cluster.register;
 
 import io.keplerfs.base.async.Loop;
+import io.keplerfs.cluster.register.level6.LateCopies;
 import io.keplerfs.cluster.register.value.BallotWindow;
 import io.keplerfs.cluster.register.value.ChangeResult;
 import io.keplerfs.cluster.register.value.HybridClock;
@@ -200,7 +201,6 @@ final class WriteQueues {
         return turn;
     }
 
-    /** Without a ledger, a prepare asks the owners about one id only. So a write that anybody may have repeated then goes alone. */
     private boolean combines(Waiting write) {
         WriteTask task = write.task;
         long now = loop.time().millis();
@@ -208,8 +208,7 @@ final class WriteQueues {
         return !write.goesAlone
                 && !task.mayHaveBeenSent()
                 && !task.change().needsCurrent()
-                && (hasLedgers.getAsBoolean()
-                        || Math.abs(now - task.write().notBeforeMillis().orElse(0)) < Registers.NEW.toMillis())
+                && (hasLedgers.getAsBoolean() || LateCopies.mayShareAccept(task.write(), now))
                 && window.fromTime() <= HybridClock.stamp(now)
                 && window.belowTime() > HybridClock.stamp(now + LEAST_WINDOW.toMillis())
                 && !task.isGivenUp();

@@ -8,7 +8,6 @@ import io.keplerfs.base.async.Loop;
 import io.keplerfs.cluster.register.Registers;
 import io.keplerfs.cluster.register.Terms;
 import io.keplerfs.cluster.register.level6.FastWriteDoubts;
-import io.keplerfs.cluster.register.level6.FastWriteDoubts.Verdict;
 import io.keplerfs.cluster.register.value.ChangeFunction;
 import io.keplerfs.cluster.register.value.ChangeResult;
 import io.keplerfs.cluster.register.value.RegisterValue;
@@ -53,7 +52,6 @@ final class RepeatedFastWrites {
     }
 
     void noteFirstAttempt(RegisterKey key, VersionId write) {
-
         if (!registers.hasLedgers()) {
             withoutLedgers.noteFirstAttempt(key, write);
         }
@@ -88,16 +86,8 @@ final class RepeatedFastWrites {
             return change.apply(current);
         });
         ChangeFunction inDoubt = change.with(current -> inDoubt(pending, change.apply(current), current));
-        Supplier<CompletableFuture<ChangeResult>> repeat = () -> verdictOn(pending, terms.timeout())
-                .thenCompose(verdict -> registers.repeat(
-                        pending.key(),
-                        pending.id(),
-                        switch (verdict) {
-                            case NEW -> asNew;
-                            case REPEATED -> current -> new ChangeFunction.Keep();
-                            case IN_DOUBT -> inDoubt;
-                        },
-                        terms));
+        Supplier<CompletableFuture<ChangeResult>> repeat = () -> choose(pending, asNew, inDoubt, terms.timeout())
+                .thenCompose(chosen -> registers.repeat(pending.key(), pending.id(), chosen, terms));
         if (isNew(pending) || withoutLedgers.isOlderThanMemory(pending.key(), pending.id())) {
             return repeat.get();
         }
@@ -112,13 +102,14 @@ final class RepeatedFastWrites {
     }
 
     /** For a write that the promises of its owners have not judged. */
-    private CompletableFuture<Verdict> verdictOn(PendingWriteRow pending, Duration timeout) {
+    private CompletableFuture<ChangeFunction> choose(
+            PendingWriteRow pending, ChangeFunction asNew, ChangeFunction inDoubt, Duration timeout) {
         if (isNew(pending) || registers.hasLedgers()) {
-            return completedFuture(isNew(pending) ? Verdict.NEW : Verdict.IN_DOUBT);
+            return completedFuture(isNew(pending) ? asNew : inDoubt);
         }
         return registers
                 .recall(pending.key(), pending.id(), timeout)
-                .thenApply(known -> withoutLedgers.judge(pending.key(), pending.id(), known));
+                .thenApply(known -> withoutLedgers.choose(pending.key(), pending.id(), known, asNew, inDoubt));
     }
 
     /** Enters a pending write into the ledger as done, because a later write through this node has replaced it. Never fails. */

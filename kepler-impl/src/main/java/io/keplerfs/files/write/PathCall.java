@@ -15,6 +15,7 @@ import io.keplerfs.PutOptions;
 import io.keplerfs.UnavailableException;
 import io.keplerfs.base.async.Futures;
 import io.keplerfs.cluster.register.Terms;
+import io.keplerfs.cluster.register.level6.SpentIds;
 import io.keplerfs.cluster.register.value.BallotWindow;
 import io.keplerfs.cluster.register.value.RegisterValue;
 import io.keplerfs.cluster.register.value.WriteRequest;
@@ -231,7 +232,7 @@ final class PathCall {
     /** Completes with false if another write was first. */
     private CompletableFuture<Boolean> attempt(RegisterValue current, FileInfo file, VersionId replaced) {
         boolean needsSpentIds =
-                asked.version().isPresent() && !paths.node().registers().hasLedgers();
+                SpentIds.areNeededFor(asked, paths.node().registers().hasLedgers());
         if (needsSpentIds && !replaced.equals(id) && paths.spent().forbids(id, current, asked.isRetry())) {
             return decline("another copy of the request may have been answered");
         }

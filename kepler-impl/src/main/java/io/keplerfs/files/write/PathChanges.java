@@ -68,9 +68,8 @@ public record PathChanges(
         }
         Supplier<CompletableFuture<?>> attempt = () ->
                 stepsIn(bucket, "", call).thenCompose(steps -> new PathCall(steps, key, change, options, id).run());
-        // Nobody can repeat a request whose id this node has made.
         CompletableFuture<?> changed =
-                options.version().isPresent() && !node.registers().hasLedgers()
+                SpentIds.areNeededFor(options, node.registers().hasLedgers())
                         ? spent.once(id, Objects.hash(bucket, key, change), attempt)
                         : attempt.get();
         return changed.thenApply(done -> id);

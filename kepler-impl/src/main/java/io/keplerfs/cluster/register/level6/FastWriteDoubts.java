@@ -2,6 +2,7 @@ package io.keplerfs.cluster.register.level6;
 
 import com.google.common.cache.CacheBuilder;
 import io.keplerfs.base.async.Loop;
+import io.keplerfs.cluster.register.value.ChangeFunction;
 import io.keplerfs.spi.RegisterKey;
 import io.keplerfs.values.VersionId;
 import java.util.Collections;
@@ -14,13 +15,6 @@ import java.util.concurrent.TimeUnit;
 public final class FastWriteDoubts {
     /** A write that is forgotten here stays in doubt, and can become a conflict. */
     private static final int MOST_WRITES = 10_000;
-
-    public enum Verdict {
-        NEW,
-        /** Another request with its id has happened, so the pending write can go. */
-        REPEATED,
-        IN_DOUBT
-    }
 
     private final Loop loop;
     private final long startNanos;
@@ -57,14 +51,15 @@ public final class FastWriteDoubts {
         return olderThanMemory.contains(Map.entry(key, write));
     }
 
-    /** The caller delivers the write according to the verdict. */
-    public Verdict judge(RegisterKey key, VersionId write, Recollection known) {
+    /** Chooses the change that delivers the write. If another request with its id has happened, that change keeps the value. */
+    public ChangeFunction choose(
+            RegisterKey key, VersionId write, Recollection known, ChangeFunction asNew, ChangeFunction inDoubt) {
         if (known == Recollection.NONE && !isOlderThanMemory(key, write)) {
-            return Verdict.NEW;
+            return asNew;
         } else if (known == Recollection.CHOSEN && firstAttempts.contains(Map.entry(key, write))) {
-            return Verdict.REPEATED;
+            return current -> new ChangeFunction.Keep();
         }
         firstAttempts.remove(Map.entry(key, write));
-        return Verdict.IN_DOUBT;
+        return inDoubt;
     }
 }

@@ -4,6 +4,7 @@ import static java.util.concurrent.CompletableFuture.completedFuture;
 import static java.util.concurrent.CompletableFuture.failedFuture;
 
 import io.keplerfs.IndeterminateException;
+import io.keplerfs.PutOptions;
 import io.keplerfs.UnavailableException;
 import io.keplerfs.base.async.CompletionFailures;
 import io.keplerfs.base.async.Loop;
@@ -59,6 +60,11 @@ public final class SpentIds {
             remember(head.version());
             responder.respond(new WireWriter().toMessage());
         });
+    }
+
+    /** Nobody can repeat a request whose id this node has made. */
+    public static boolean areNeededFor(PutOptions asked, boolean hasLedgers) {
+        return asked.version().isPresent() && !hasLedgers;
     }
 
     /** Runs a change unless this node has made it already. If the change fails for good, its id is spent before the caller learns that. */

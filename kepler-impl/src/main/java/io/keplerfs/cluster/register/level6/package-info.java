@@ -1,6 +1,8 @@
 /**
  * Lets a write happen once in a cluster at format level 6, whose values have no ledger and whose members may run 0.1.0-M8. The first
- * release that no longer speaks that level deletes this package, and the branches that call it.
+ * release that no longer speaks that level deletes this package, and the branches that call it. With them go the messages
+ * {@code RECALL} and {@code ID_SPENT}, the answer {@code Repeated}, and the prepare of the mode {@code WITHOUT_LEDGER}. The readers of
+ * stored values and of their {@code WriteHistory} stay.
  *
  * <pre>
  * memory         remembers                       where                  without it
@@ -11,7 +13,7 @@
  * </pre>
  *
  * <p>An unconditional put sends its accept at once, and replaces any older value unseen. A proposer that is in doubt prepares again, and
- * {@code AtMostOnce} judges the promises of a majority:
+ * {@code AtMostOnce} judges the promises of a majority, with what {@code WriteAttempts} remembers of earlier rounds:
  *
  * <ol type="a">
  *   <li>The write is the current value. The proposer writes it back, and reports success.
@@ -26,7 +28,7 @@
  * </ol>
  *
  * <p>A request that claims to be a first attempt may be a copy. It counts as a retry if an owner remembers it, or if it is over a second
- * old. An owner refuses an accept without a prepare for a write that it remembers. A write uses a cached promise only if its condition
+ * old ({@code LateCopies}). An owner refuses an accept without a prepare for a write that it remembers. A write uses a cached promise only if its condition
  * names one version, or if the ancestors rule it out.
  *
  * <p>Where the promises leave a doubt about a fast write, or an embedded append has an old id, the node asks the owners for their {@code
