@@ -30,30 +30,30 @@ import java.util.function.Function;
 record RegisterQueries(
         RegisterCache cache, WriteConnection writing, ReadConnectionPool readers, OpenSegments segments) {
 
-    /** Adds to a cached row what a query needs of its value. Empty if the cache lacks that. */
-    interface Need {
-        Optional<Stored> addTo(RegisterCache cache, Stored row);
+    /** How much of the value a query looks at. */
+    enum Need {
+        NOTHING,
+        SUMMARY,
+        WHOLE
     }
 
     /** Never blocks. */
     <T> Optional<CompletableFuture<T>> fromMemory(RegisterKey key, Need need, Function<Store.Snapshot, T> query) {
         long changedAt = cache.changedAt(key);
         return cached(key, changedAt)
-                .flatMap(row -> need.addTo(cache, row))
+                .flatMap(row -> fromCache(row, need))
                 .flatMap(stored -> answer(stored, changedAt, query));
     }
 
-    <T> Optional<CompletableFuture<T>> fromDisk(RegisterKey key, Function<Store.Snapshot, T> query) throws IOException {
+    <T> Optional<CompletableFuture<T>> fromDisk(RegisterKey key, Need need, Function<Store.Snapshot, T> query)
+            throws IOException {
         long changedAt = cache.changedAt(key);
         try {
             Optional<Stored> row = cached(key, changedAt);
             if (row.isPresent()) {
-                return answer(withValue(row.get(), changedAt), changedAt, query);
+                return answer(withValue(row.get(), need, changedAt), changedAt, query);
             } else if (changedAt <= writing.committed()) {
-                Stored stored =
-                        readers.query(snapshot -> snapshot.tables().registers().find(key));
-                cache.offer(stored, changedAt);
-                return answer(stored, changedAt, query);
+                return answer(fromTable(key, need, changedAt), changedAt, query);
             }
             return Optional.empty();
         } catch (SQLException movedOrDamaged) {
@@ -66,8 +66,27 @@ record RegisterQueries(
         return changedAt <= writing.durable() ? cache.row(key) : Optional.empty();
     }
 
-    private Stored withValue(Stored row, long changedAt) throws SQLException {
-        Optional<Stored> known = cache.withValue(row);
+    private Optional<Stored> fromCache(Stored row, Need need) {
+        return switch (need) {
+            case NOTHING -> Optional.of(row);
+            case SUMMARY -> cache.withSummary(row);
+            case WHOLE -> cache.withValue(row);
+        };
+    }
+
+    private Stored fromTable(RegisterKey key, Need need, long changedAt) throws IOException, SQLException {
+        Stored stored = readers.query(snapshot -> need == Need.WHOLE
+                ? snapshot.tables().registers().find(key)
+                : snapshot.tables().registers().findListed(key));
+        cache.offerRow(stored, changedAt);
+        if (need == Need.WHOLE) {
+            cache.offerValue(stored, changedAt);
+        }
+        return stored;
+    }
+
+    private Stored withValue(Stored row, Need need, long changedAt) throws SQLException {
+        Optional<Stored> known = fromCache(row, need);
         if (known.isPresent()) {
             return known.get();
         }

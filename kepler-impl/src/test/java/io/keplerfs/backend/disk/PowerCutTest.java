@@ -21,7 +21,6 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.keplerfs.backend.disk.log.CommitLog;
 import io.keplerfs.backend.disk.log.LogFile;
 import io.keplerfs.backend.disk.log.LogSpan;
-import io.keplerfs.backend.disk.tables.RegisterCache;
 import io.keplerfs.backend.disk.tables.SqlConnection;
 import io.keplerfs.sim.Patch;
 import io.keplerfs.sim.SeedReplay;
@@ -305,7 +304,7 @@ class PowerCutTest {
         return keys().flatMap(key -> store
                         .metadata()
                         .registerQueries()
-                        .fromMemory(key, RegisterCache::withValue, tables -> columns(tables.register(key)))
+                        .fromMemory(key, RegisterQueries.Need.WHOLE, tables -> columns(tables.register(key)))
                         .stream())
                 .map(DiskFixture::done)
                 .collect(Collectors.toSet());

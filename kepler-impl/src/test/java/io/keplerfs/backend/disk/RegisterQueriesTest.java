@@ -119,6 +119,27 @@ class RegisterQueriesTest {
         assertThat(summary(1)).isCompletedWithValue("short");
     }
 
+    @Test
+    void aSummaryOrABallotFromTheTableReadsNoContent() throws IOException {
+        RegisterRow large = row(1, 5, text("5 is too long for the cache", 200_000));
+        RegisterRow listed = new RegisterRow(key(1), large.promised(), large.accepted(), large.value(), large.memory(), 8);
+        put(store, listed);
+
+        restart();
+        assertThat(done(summary(1))).isEqualTo("5 is too");
+        assertThat(done(value(1))).hasSize(large.value().length);
+
+        restart();
+        RegisterRow seen = done(store.readRegister(key(1), false, tables -> tables.register(key(1))));
+        assertThat(seen.accepted()).isEqualTo(large.accepted());
+        assertThat(seen.value()).hasSize(8);
+        assertThat(summary(1)).isCompletedWithValue("5 is too");
+
+        put(store, row(1, 6, "short"));
+        restart();
+        assertThat(done(value(1))).isEqualTo("short");
+    }
+
     private CompletableFuture<String> summary(int i) {
         return store.readSummary(
                 key(i), tables -> new String(tables.register(key(i)).value(), StandardCharsets.UTF_8));

@@ -152,14 +152,14 @@ public final class RegisterCache {
         }
     }
 
-    /** Keeps what a reader has found, unless the writer has changed the register since. */
-    public synchronized void offer(Stored stored, long changedAt) {
+    /** Keeps the row that a reader has found, unless the writer has changed the register since. Its value may end with the listed bytes. */
+    public synchronized void offerRow(Stored stored, long changedAt) {
         if (changedAt(stored.row().key()) == changedAt) {
-            put(stored);
+            putRow(stored);
         }
     }
 
-    /** As {@link #offer}, for the value of a {@link #row}. */
+    /** As {@link #offerRow}, for the whole value of a {@link #row}. */
     public synchronized void offerValue(Stored stored, long changedAt) {
         if (changedAt(stored.row().key()) == changedAt && isWorthACopy(stored)) {
             putValue(stored);
@@ -205,7 +205,8 @@ public final class RegisterCache {
 
     private static byte[] encode(Stored stored) {
         RegisterRow row = stored.row();
-        boolean keepsSummary = row.value().length > LARGE_VALUE_BYTES && row.listedBytes() <= MOST_SUMMARY_BYTES;
+        boolean isLarge = stored.isSplit() || stored.span().bytes() > LARGE_VALUE_BYTES;
+        boolean keepsSummary = isLarge && row.listedBytes() <= MOST_SUMMARY_BYTES;
         return !stored.exists()
                 ? NONE
                 : new WireWriter()

@@ -118,6 +118,19 @@ public record RegisterTable(SqlConnection sql, DigestTable digests, LoggedValues
         return byKey(key, row -> stored(key, row)).orElseGet(() -> Stored.absent(key));
     }
 
+    /** As {@link #find}, but a live value may end with its listed bytes. That spares the read of a file's content. */
+    public Stored findListed(RegisterKey key) {
+        return sql.first(OUTLINE + THIS_KEY, row -> listed(key, row), key).orElseGet(() -> Stored.absent(key));
+    }
+
+    private Stored listed(RegisterKey key, SqlRow row) throws SQLException {
+        RegisterOutline unread = withoutReadingValue(row).orElse(null);
+        LogSpan span = row.span(SPAN);
+        return unread == null
+                ? stored(key, row)
+                : new Stored(unread.cut(), span, true, unread.valueBytes() > span.bytes());
+    }
+
     Stored findRecent(RegisterKey key) {
         if (sql.batch().isEmpty()) {
             return find(key);
