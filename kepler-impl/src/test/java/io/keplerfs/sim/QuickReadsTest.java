@@ -87,6 +87,27 @@ class QuickReadsTest {
     }
 
     @Test
+    void anOwnerThatAnswersItselfLastStillReadsItsOwnValue() {
+        cluster.put(4, 1);
+        cluster.node(3).store().delayReads(Duration.ofMillis(10));
+        choosePartner(3);
+
+        assertThat(read(3).value().id()).isEqualTo(version(1));
+        assertThat(asked).containsExactlyInAnyOrder(id(1), id(3));
+        assertThat(quick).isOne();
+    }
+
+    @Test
+    void anOwnerWithASlowDiskLeavesTheNextReadsToTheOthers() {
+        cluster.put(4, 1);
+        cluster.node(3).store().delayReads(Duration.ofMillis(40));
+        choosePartner(3);
+
+        assertThat(read(3).value().id()).isEqualTo(version(1));
+        assertThat(asked).containsExactlyInAnyOrder(id(1), id(2));
+    }
+
+    @Test
     void aMissingKeyNeedsNoRound() {
         choosePartner(1);
 

@@ -59,6 +59,7 @@ public final class SimStore implements Store {
     private boolean crashed;
     private boolean starting;
     private long stallNanos;
+    private long readDelayNanos;
     private boolean breaks;
     private boolean broken;
     private boolean wasDamaged;
@@ -100,6 +101,11 @@ public final class SimStore implements Store {
     /** Makes the next fsync take this much longer. */
     void stall(Duration time) {
         stallNanos = time.toNanos();
+    }
+
+    /** Makes each read take this much longer. */
+    void delayReads(Duration time) {
+        readDelayNanos = time.toNanos();
     }
 
     /** Makes the next commit fail, and all writes after it. A random part of the commit reaches the disk. */
@@ -234,7 +240,7 @@ public final class SimStore implements Store {
             done.complete(disk.read(tables -> query.apply(checking(Snapshot.class, tables))));
             return done;
         }
-        world.after(random.nextLong(10_000, 100_000), () -> {
+        world.after(random.nextLong(10_000, 100_000) + readDelayNanos, () -> {
             if (crashed) {
                 return;
             }

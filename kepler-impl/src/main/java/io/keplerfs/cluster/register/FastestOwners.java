@@ -2,6 +2,7 @@ package io.keplerfs.cluster.register;
 
 import io.keplerfs.values.NodeId;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
@@ -39,5 +40,17 @@ final class FastestOwners {
 
     void remember(OwnerSets ownerSets, List<NodeId> majority) {
         majorities.put(ownerSets, majority);
+    }
+
+    /** Puts this owner in the place of the slowest one, if that leaves a majority. */
+    void include(OwnerSets ownerSets, NodeId owner) {
+        List<NodeId> known = majorities.get(ownerSets);
+        if (known != null && !known.contains(owner)) {
+            List<NodeId> changed = new ArrayList<>(known);
+            changed.set(known.size() - 1, owner);
+            if (ownerSets.isMajority(changed)) {
+                remember(ownerSets, List.copyOf(changed));
+            }
+        }
     }
 }

@@ -168,6 +168,12 @@ final class RegisterRead {
             if (!round.isOver() && round.waiting().size() == unasked.size()) {
                 askOthers();
             }
+            if (owner.equals(acceptors.self())
+                    && answer instanceof Found
+                    && acceptors.loop().nanoTime() - begunNanos < HEDGE_AFTER.toNanos()) {
+                // Its value often comes after the ballots of the others, but it costs no transfer.
+                fastest.include(ownerSets, owner);
+            }
         }
 
         private void ended(Round over) {
