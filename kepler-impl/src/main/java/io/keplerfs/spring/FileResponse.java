@@ -56,8 +56,9 @@ final class FileResponse {
                     .headers(headersOf(headers))
                     .build();
         }
-        Map<String, String> ofWholeFile =
-                options.applyTo(HttpAnswer.of(snapshot, "HEAD", name -> null).headers(), file);
+        HttpAnswer whole =
+                answer.status() == HttpStatus.OK.value() ? answer : HttpAnswer.of(snapshot, "HEAD", name -> null);
+        Map<String, String> ofWholeFile = options.applyTo(whole.headers(), file);
         if (isHead) {
             return ResponseEntity.ok().headers(headersOf(ofWholeFile)).build();
         } else if (answer.status() == HttpStatus.PARTIAL_CONTENT.value() && canCut()) {
