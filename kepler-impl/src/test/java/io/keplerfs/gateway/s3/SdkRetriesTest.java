@@ -14,6 +14,7 @@ import org.junit.jupiter.api.parallel.Execution;
 import org.junit.jupiter.api.parallel.ExecutionMode;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Sends the attempts of a call with the headers of an AWS SDK. The gateway repeats a write in doubt for ten seconds. */
 @NullMarked
@@ -112,6 +113,23 @@ class SdkRetriesTest {
         ANN.delete(bucket + "/source").send().hasStatus(204);
 
         send(Change.COPY, 2).isError(S3Error.INTERNAL_ERROR);
+    }
+
+    /** A copy with another checksum cannot share the bytes of its source. */
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void aSlowCopyDoesNotRunAfterItsRetryWasRefusedForTheSource(boolean rewrites) {
+        IntFunction<S3Answer> copy = attempt -> {
+            S3Client.Request request = ANN.put(file).header("x-amz-copy-source", bucket + "/source");
+            return send(rewrites ? request.header("x-amz-checksum-algorithm", "SHA256") : request, call, attempt);
+        };
+        copy.apply(2).isError(S3Error.NO_SUCH_KEY);
+        copy.apply(3).isError(S3Error.NO_SUCH_KEY);
+        putLater(0);
+
+        assertThat(copy.apply(1).text()).contains("<Error>");
+
+        ANN.get(file).send().isError(S3Error.NO_SUCH_KEY);
     }
 
     /** The first attempt rewrites the object, after which a copy could share its bytes. */

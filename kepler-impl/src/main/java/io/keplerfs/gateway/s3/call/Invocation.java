@@ -6,8 +6,11 @@ import static java.util.concurrent.CompletableFuture.failedFuture;
 
 import com.google.common.hash.Hashing;
 import io.keplerfs.Bucket;
+import io.keplerfs.DeleteOptions;
 import io.keplerfs.IndeterminateException;
 import io.keplerfs.KeplerCluster;
+import io.keplerfs.NotFoundException;
+import io.keplerfs.PreconditionFailedException;
 import io.keplerfs.PutOptions;
 import io.keplerfs.base.async.ClientRequest;
 import io.keplerfs.base.async.Futures;
@@ -117,6 +120,26 @@ public record Invocation(Call call, String key, String step) {
         return mayBeRetry(call.request())
                 ? earlier(newId().orElseThrow()).thenApply(Optional::isPresent)
                 : completedFuture(false);
+    }
+
+    /**
+     * Has the file keep a refusal as the outcome of this write, so that no delayed attempt makes it. No version has this etag, so the
+     * delete changes nothing else. Completes with false if an earlier attempt has happened.
+     */
+    public CompletableFuture<Boolean> refuse() {
+        VersionId attempt = newId().orElse(null);
+        if (attempt == null) {
+            return completedFuture(true);
+        }
+        DeleteOptions refused = DeleteOptions.ifMatch(VersionId.NONE.toString());
+        return earlier(attempt)
+                .thenCompose(found -> RepeatedWrite.delete(
+                        this,
+                        found.map(refused::retryOf).orElseGet(() -> refused.withVersion(attempt)),
+                        options -> bucketFor(call, options.version()).deleteAsync(key, options)))
+                .thenApply(existed -> false)
+                .exceptionallyCompose(Futures.fallback(PreconditionFailedException.class, true))
+                .exceptionallyCompose(Futures.fallback(NotFoundException.class, true));
     }
 
     /** Makes a change that has no options for an id, such as the creation of a bucket. A retry gets the outcome of an earlier attempt. */

@@ -70,10 +70,22 @@ public final class ObjectCopy {
                 .thenCombine(Invocation.of(call, NewObject.PUT).wasTried(), Tried::new);
         call.then(earlier, tried -> {
             CompletableFuture<CopySource> opened = CopySource.open(call)
-                    .exceptionallyCompose(Failures.on(
-                            S3Exception.class, refused -> failedFuture(tried.any() ? notRepeatable() : refused)));
+                    .exceptionallyCompose(Failures.on(S3Exception.class, refused -> refuse(call, tried, refused)));
             call.then(opened, source -> new ObjectCopy(call, source).answer(tried));
         });
+    }
+
+    /** A delayed attempt must not make the copy in either way, once the source is as it needs it. */
+    private static CompletableFuture<CopySource> refuse(Call call, Tried tried, S3Exception refused) {
+        if (refused.error().status() >= S3Error.INTERNAL_ERROR.status()) {
+            return failedFuture(tried.any() ? notRepeatable() : refused);
+        }
+        return Invocation.of(call, JOIN)
+                .refuse()
+                .thenCompose(isRefused -> isRefused
+                        ? Invocation.of(call, NewObject.PUT).refuse()
+                        : CompletableFuture.completedFuture(false))
+                .thenCompose(isRefused -> failedFuture(isRefused ? refused : notRepeatable()));
     }
 
     /** A refusal would deny a copy that may exist, and a write of another kind would make it again. */
