@@ -61,7 +61,7 @@ record EmbeddedPartUploads(String bucket, FileServices services, AsyncCalls asyn
         }
         long nowMillis = async.loop().time().millis();
         if (WriteRequest.of(request.orElseThrow(), id, nowMillis).notBeforeMillis()
-                < WriteRequest.recreatedMillis(file.register().bucket(), nowMillis)) {
+                < WriteRequest.recreatedMillis(file.register().bucket())) {
             return CompletableFuture.failedFuture(new IndeterminateException(
                     "this request may have begun an upload before the bucket " + bucket
                             + " was created again. Begin the upload with a new request",

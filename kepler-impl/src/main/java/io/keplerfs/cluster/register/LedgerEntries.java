@@ -88,7 +88,7 @@ final class LedgerEntries {
                 attempts.isNeverChosen,
                 Math.max(
                         Math.max(historyBeganMillis, mergedMillis),
-                        WriteRequest.recreatedMillis(task.key().bucket(), beganMillis)),
+                        WriteRequest.recreatedMillis(task.key().bucket())),
                 beganMillis);
     }
 

@@ -652,7 +652,13 @@ public final class FastWrites {
     private boolean mayHideDelete(Attempt attempt) {
         return attempt.former().isPresent()
                 ? membershipCheck.mayHideDelete(attempt.former().getAsLong())
-                : membershipCheck.mayHideDelete(attempt.since(), attempt.value());
+                : membershipCheck.mayHideDelete(attempt.since(), attempt.value()) || mayBeOfNamesake(attempt.pending());
+    }
+
+    /** A node that had missed the new bucket may have taken the copy of a request that has run in the deleted one. */
+    private static boolean mayBeOfNamesake(PendingWriteRow pending) {
+        return pending.id().notBeforeMillis().orElse(Long.MAX_VALUE)
+                < WriteRequest.recreatedMillis(pending.key().bucket());
     }
 
     private boolean isAtOnce(Attempt attempt) {

@@ -25,6 +25,7 @@ import io.keplerfs.cluster.register.value.BallotWindow;
 import io.keplerfs.cluster.register.value.ChangeFunction;
 import io.keplerfs.cluster.register.value.ChangeResult;
 import io.keplerfs.cluster.register.value.RegisterValue;
+import io.keplerfs.cluster.register.value.WriteRequest;
 import io.keplerfs.cluster.view.Ownership;
 import io.keplerfs.cluster.view.View;
 import io.keplerfs.cluster.view.Views;
@@ -176,12 +177,15 @@ public record FileCommitter(
 
     private Terms termsOf(PutTarget put, VersionId version, BallotWindow ballots) {
         Terms terms = Terms.of(put.options(), ballots, put.call(), put.call().left());
-        return put.isStep()
-                ? put.attemptOf()
-                        .map(terms::with)
-                        .orElse(terms)
-                        .asStep(version, loop.time().millis())
-                : terms;
+        if (!put.isStep()) {
+            return terms;
+        }
+        // All copies of a move have one id. A refusal under it has ended that move, even before this copy began.
+        WriteRequest request = put.attemptOf().isPresent()
+                ? terms.with(put.attemptOf().get())
+                        .requestOf(version, loop.time().millis())
+                : terms.requestOf(version, loop.time().millis()).neverSentAnew();
+        return terms.with(request.asStep());
     }
 
     /** Another attempt may have been committed in place of the manifest that this one has sent. */
@@ -263,12 +267,18 @@ public record FileCommitter(
                 && (!views.ownsData() || views.candidacy().mayAbandonDisk() || isLeavingIn(Ownership::newest));
     }
 
-    /** As {@link #mustReachOwners(Durability)}. An id from before a merge may have run in the other cluster, which only a commit can answer. */
-    boolean mustReachOwners(Durability durability, Optional<VersionId> chosen) {
+    /**
+     * As {@link #mustReachOwners(Durability)}. An id from before a merge may have run in the other cluster, and one from before the bucket
+     * in its namesake. Only a commit can answer that.
+     */
+    boolean mustReachOwners(String bucket, Durability durability, Optional<VersionId> chosen) {
         return mustReachOwners(durability)
                 || (durability == Durability.FAST
-                        && chosen.filter(id -> id.notBeforeMillis().orElse(Long.MAX_VALUE) < views.mergedMillis())
-                                .isPresent());
+                        && chosen.map(id -> id.notBeforeMillis().orElse(Long.MAX_VALUE))
+                                        .orElse(Long.MAX_VALUE)
+                                < Math.max(
+                                        views.mergedMillis(),
+                                        buckets.known(bucket).sinceMillis()));
     }
 
     private boolean isLeavingIn(Function<Ownership, View> which) {
@@ -321,8 +331,9 @@ public record FileCommitter(
         if (asked.durability() == Durability.FAST) {
             refuseFastConditions(WriteCondition.of(asked));
         }
-        DeleteOptions options =
-                mustReachOwners(asked.durability(), asked.version()) ? asked.withDurability(Durability.QUORUM) : asked;
+        DeleteOptions options = mustReachOwners(bucket, asked.durability(), asked.version())
+                ? asked.withDurability(Durability.QUORUM)
+                : asked;
         return findBucket(bucket, asked.durability(), call.left())
                 .thenApply(record -> record.registerOf(bucket, key))
                 .thenCompose(register -> saveTargetOfMove(bucket, register, options, call)

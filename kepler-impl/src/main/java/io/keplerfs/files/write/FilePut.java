@@ -67,14 +67,14 @@ public record FilePut(
         UploadSource source = new UploadSource(content, asked, call, node.workers());
         if (content instanceof PutContent.Bytes bytes
                 && !PutContent.runsApplicationCode(asked)
-                && inline.isLarge(bucket, bytes.array().length, possibleHere(asked))) {
+                && inline.isLarge(bucket, bytes.array().length, possibleHere(bucket, asked))) {
             return source.inTurn(() -> afterWait(bucket, key, bytes.array().length, bytes::toCommit, asked, call));
         }
         return source.inTurn(() -> inline.readForPut(
                 bucket,
                 key,
                 source,
-                possibleHere(asked),
+                possibleHere(bucket, asked),
                 whole -> whole.map(bytes -> afterShortStream(bucket, key, bytes, asked, call))
                         .orElseGet(() -> inChunks(bucket, key, source, asked))));
     }
@@ -113,7 +113,7 @@ public record FilePut(
                 .inlineWindow
                 .inTurn(
                         node.loop(),
-                        possibleHere(options),
+                        possibleHere(bucket, options),
                         call.uploadWait(options.timeout()),
                         sizeBytes,
                         () -> CompletableFuture.completedFuture(put)
@@ -152,7 +152,7 @@ public record FilePut(
                             bucket,
                             key,
                             record,
-                            possibleHere(asked),
+                            possibleHere(bucket, asked),
                             write -> store.apply(new PutTarget(register, write.options(), call), write));
                 });
     }
@@ -199,8 +199,8 @@ public record FilePut(
         });
     }
 
-    private PutOptions possibleHere(PutOptions asked) {
-        return committer.mustReachOwners(asked.durability(), asked.version())
+    private PutOptions possibleHere(String bucket, PutOptions asked) {
+        return committer.mustReachOwners(bucket, asked.durability(), asked.version())
                 ? asked.withDurability(Durability.QUORUM)
                 : asked;
     }

@@ -109,10 +109,6 @@ public final class RepeatedRecordsWorkload implements Workload {
             hasLedger = run.pool.hasLedger(origin);
         }
 
-        boolean isOfFormerBucket() {
-            return seen != null && of.seen != null && !seen.createdAt().equals(of.seen.createdAt());
-        }
-
         @Override
         public String toString() {
             return "%s #%d of %s as %s".formatted(kind, number, of.name, id);
@@ -191,9 +187,7 @@ public final class RepeatedRecordsWorkload implements Workload {
     }
 
     private void repeat(Request request) {
-        // A bucket that was created again takes a request of under a second for new, see docs/guarantees.md#retries.
-        boolean needsAge = !request.hasLedger || (request.kind == Kind.UPLOAD && request.isOfFormerBucket());
-        world.threads.sleep(needsAge ? Duration.ofSeconds(2) : Duration.ZERO);
+        world.threads.sleep(request.hasLedger ? Duration.ZERO : Duration.ofSeconds(2));
         WholeNode node = nodeFor(request).orElse(null);
         if (node == null || run.pool.isMerging()) {
             return;

@@ -72,12 +72,9 @@ public record WriteRequest(
                 client.isStep());
     }
 
-    /**
-     * A request from before this time may have run in a deleted bucket of the same name, whose ledgers are gone. A {@linkplain #NEW new}
-     * request is spared, because the clock of its client is a little behind that of the cluster.
-     */
-    public static long recreatedMillis(String space, long nowMillis) {
-        return space.startsWith("$") ? 0 : Math.min(BucketNames.sinceOf(space), nowMillis - NEW.toMillis());
+    /** A request from before this time may have run in a deleted bucket of the same name, whose ledgers are gone. */
+    public static long recreatedMillis(String space) {
+        return space.startsWith("$") ? 0 : BucketNames.sinceOf(space);
     }
 
     /** One random id in 262,000 reads as a time, mostly as one that is thousands of years ahead. */
@@ -113,6 +110,11 @@ public record WriteRequest(
 
     public WriteRequest asStep() {
         return new WriteRequest(id, notBeforeMillis, timeMillis, sentAnewMillis, isOnlyCopy, true);
+    }
+
+    /** The same request, which every stored refusal of its id is about, however early that was. */
+    public WriteRequest neverSentAnew() {
+        return new WriteRequest(id, notBeforeMillis, timeMillis, 0, isOnlyCopy, isStep);
     }
 
     /** The same request after an attempt whose outcome is unknown. */
