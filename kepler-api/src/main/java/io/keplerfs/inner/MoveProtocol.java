@@ -19,8 +19,10 @@ import io.keplerfs.UnavailableException;
 import io.keplerfs.values.VersionId;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.Collections;
 import java.util.Comparator;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
@@ -45,7 +47,8 @@ import java.util.function.Predicate;
  * ago that was.
  *
  * <p>A copy does not replace a claimed target. Its sender completes that other move first. If moves wait for each other in a ring, as
- * those from a to b and from b to a do, the one with the lowest id replaces its target anyway.
+ * those from a to b and from b to a do, the one with the lowest id replaces its target anyway. That overtakes the move of this target, whose copy
+ * must then never happen.
  */
 public record MoveProtocol(MoveSteps steps) {
     /** Far longer than a mover tries. A claim of this age that cannot be completed is released, or it would block its file for good. */
@@ -292,12 +295,31 @@ public record MoveProtocol(MoveSteps steps) {
             } else if (awaited.putIfAbsent(next.get(), target.orElseThrow()) == null) {
                 return clearWay(next.get(), awaited);
             }
-            MoveClaim first = awaited.keySet().stream()
+            List<MoveClaim> ring = awaited.keySet().stream()
                     .dropWhile(beforeRing -> !beforeRing.equals(next.get()))
-                    .min(Comparator.comparing(claim -> claim.id().toString()))
-                    .orElseThrow();
-            return end(first, awaited, first.conditionInRing());
+                    .toList();
+            MoveClaim first = Collections.min(
+                    ring, Comparator.comparing(claim -> claim.id().toString()));
+            // In a ring of two, the overtaken copy needs the source of the first move, which stays claimed until it is
+            // gone.
+            return (ring.size() > 2
+                            ? ruleOutCopy(ring.get((ring.indexOf(first) + 1) % ring.size()))
+                            : completedFuture(true))
+                    .thenCompose(
+                            isSafe -> isSafe ? end(first, awaited, first.conditionInRing()) : completedFuture(false));
         });
+    }
+
+    /**
+     * Has the owners of the target store a refusal under the id of a claim, unless its copy has happened. No version has this etag, so the
+     * delete changes nothing else. Completes with whether no copy that is on its way can still arrive.
+     */
+    private CompletableFuture<Boolean> ruleOutCopy(MoveClaim claim) {
+        DeleteOptions refused = DeleteOptions.ifMatch(VersionId.NONE.toString()).retryOf(claim.id());
+        return steps.untilKnown(PutOptions.defaults(), unused -> steps.delete(claim.targetKey(), refused))
+                .thenApply(wasCopied -> true)
+                .exceptionallyCompose(onOutcome(failure -> completedFuture(
+                        failure instanceof PreconditionFailedException || failure instanceof NotFoundException)));
     }
 
     /** Completes or releases a claim. Completes with false if this caller can do neither. */

@@ -7,9 +7,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.keplerfs.Bucket;
+import io.keplerfs.FileInfo;
 import io.keplerfs.ForbiddenException;
+import io.keplerfs.PreconditionFailedException;
 import io.keplerfs.PutOptions;
 import io.keplerfs.UnavailableException;
+import io.keplerfs.inner.MoveClaim;
+import io.keplerfs.values.VersionId;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.file.FileAlreadyExistsException;
@@ -19,6 +23,7 @@ import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -170,6 +175,45 @@ class AtomicMoveTest {
         assertThatThrownBy(() -> Files.move(late.getPath("a"), late.getPath("b"), ATOMIC_MOVE))
                 .isInstanceOf(NoSuchFileException.class);
         assertThat(TestFiles.names(root)).containsExactly("c");
+    }
+
+    /** Claims a file for a mover that then stalls. */
+    private static FileInfo claim(String source, String target, int order) throws IOException {
+        FileInfo file = FILES.bucket.find(source).orElseThrow();
+        VersionId id = VersionId.notBefore(System.currentTimeMillis(), order);
+        MoveClaim claim = new MoveClaim(
+                true,
+                source,
+                file.version(),
+                target,
+                FILES.bucket.find(target).orElseThrow().version(),
+                id);
+        FILES.bucket.annotate(source, Optional.empty(), claim::addTo);
+        return FILES.bucket.find(source).orElseThrow();
+    }
+
+    /** The put stands for the commit of a node that has read the source of its copy before that was replaced. */
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void theLateCopyOfAMoveThatARingHasOvertakenIsRefused(boolean isEndedByNode) throws IOException {
+        FILES.put("b");
+        FILES.put("c");
+        claim("a", "b", 1);
+        FileInfo overtaken = claim("b", "c", 2);
+        PutOptions copy = MoveClaim.ifUnchanged(PutOptions.defaults(), claim("c", "a", 3))
+                .withNotes(overtaken.notes())
+                .withVersion(MoveClaim.on(overtaken).orElseThrow().id());
+        if (isEndedByNode) {
+            assertThat(FILES.bucket.delete("a")).isFalse();
+        }
+        assertThat(other.resolve("a")).doesNotExist();
+        assertThat(other.resolve("b")).hasContent("a");
+        assertThat(other.resolve("c")).hasContent("c");
+
+        assertThatThrownBy(() -> FILES.bucket.put("c", new byte[] {'b'}, copy))
+                .isInstanceOf(PreconditionFailedException.class);
+
+        assertThat(other.resolve("c")).hasContent("c");
     }
 
     @Test

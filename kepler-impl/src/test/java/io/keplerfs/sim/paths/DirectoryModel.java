@@ -304,11 +304,11 @@ final class DirectoryModel {
         }));
     }
 
-    /** Either kind of move takes one step, unless somebody overwrites the source. A move does that only in a ring of three or more. */
+    /** Either kind of move takes one step, unless somebody overwrites the source. A move does that only in a ring of three or more, below format level 7. */
     List<Rule> move(Call call, String target, boolean replaces) {
         boolean mayBeInLongRing = anyBeside(
                 call, other -> other.kind == Kind.MOVES && !other.name.equals(call.name) && !other.name.equals(target));
-        UnaryOperator<ModelState> replace = state -> mayBeInLongRing ? overwrite(state, target) : state;
+        UnaryOperator<ModelState> replace = state -> mayBeInLongRing ? overwriteByWrite(state, target) : state;
         Step look = state -> {
             if (!state.has(call.name) || !state.hasParentOf(target)) {
                 return end(state, MISSING);

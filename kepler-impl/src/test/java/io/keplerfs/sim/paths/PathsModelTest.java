@@ -40,7 +40,7 @@ class PathsModelTest {
     @Tag("recorded")
     void theManualHasEveryDifferenceFromADiskAndNoOther() {
         Set<AllowedDifference> unneeded = EnumSet.complementOf(EnumSet.copyOf(WITHOUT_CALLS));
-        // That race needs a fast write, a format level below 7, or a late request in a ring of three moves.
+        // That race needs a fast write, or a format level below 7.
         unneeded.remove(AllowedDifference.MOVE_RACE);
         Set<String> cases = new TreeSet<>(FAULTS);
         unneeded.forEach(row -> cases.add(row.name()));
