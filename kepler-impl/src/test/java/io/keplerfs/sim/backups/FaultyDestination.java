@@ -121,10 +121,12 @@ final class FaultyDestination {
             CompletableFuture<?> ended = call.call();
             Throwable failure = ended.handle((result, failed) -> CompletionFailures.unwrap(failed))
                     .join();
+            // At rest, no fault makes a write indeterminate. An id from before a forced view does, and the tool must cope with that.
             if (failure instanceof UnavailableException
-                    || failure instanceof IndeterminateException
+                    || (failure instanceof IndeterminateException && !isAtRest)
                     || failure instanceof CorruptFileException) {
                 failedCalls++;
+                world.note("backup call failed", String.valueOf(failure.getMessage()));
                 awayUntilNanos = run.now() + OUTAGE.toNanos();
             }
             return ended;
