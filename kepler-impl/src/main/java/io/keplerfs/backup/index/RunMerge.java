@@ -47,7 +47,7 @@ final class RunMerge {
     boolean step(IndexObjects objects) throws IOException {
         boolean isAtEnd = false;
         while (!isAtEnd && part.size() < IndexFormat.PART_LINES) {
-            Optional<IndexLine> line = lines.next(name -> objects.get(name, Optional.empty()));
+            Optional<IndexLine> line = lines.next(name -> objects.getPart(name, Optional.empty()));
             isAtEnd = line.isEmpty();
             line.filter(found -> !dropsDeleted || !found.isDeleted()).ifPresent(part::add);
         }

@@ -31,8 +31,10 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
@@ -63,6 +65,9 @@ public final class BucketFollower implements AutoCloseable {
     private static final Duration STOPPED_RETRY = Duration.ofSeconds(30);
     private static final Duration RETRY_FAILED_KEYS = Duration.ofHours(1);
     private static final Duration COMPARE_EVERY = Duration.ofDays(7);
+
+    /** A crash repeats the changes of so many pages. */
+    private static final int MOST_JOINED_PAGES = 16;
 
     private static final Answer PAUSED = new Answer(Status.PAUSED, "an operator has paused the mirror");
 
@@ -293,10 +298,12 @@ public final class BucketFollower implements AutoCloseable {
         private String comparisonProblem = "";
         private Duration pause = SHORTEST_PAUSE;
         private int failuresInARow;
+        private int joinedPages = 1;
         private long workAtNanos = clock.nanoTime();
         private long tickAtNanos = workAtNanos;
         private long compareAtNanos = workAtNanos;
         private long saveAtNanos = workAtNanos;
+        private long quickUntilNanos = workAtNanos;
         private long logAtNanos = clock.after(LOG_PASS_EVERY);
 
         Run(FollowerState state, FailedChanges failed, FollowRule rule) {
@@ -478,7 +485,7 @@ public final class BucketFollower implements AutoCloseable {
         private Batch fromFeed(Delivery open) throws IOException {
             ChangePage page;
             try {
-                page = InnerBucket.changePageOf(feed, new FeedQuery(delayed.cursor(), open.prefixes(), false));
+                page = readPages(open);
             } catch (PreconditionFailedException | InvalidRequestException expired) {
                 return afterExpiry(open, expired);
             }
@@ -506,6 +513,29 @@ public final class BucketFollower implements AutoCloseable {
                 state.complete = delivered.complete();
                 pause = pauseAfter(page);
             });
+        }
+
+        /**
+         * Between two pages, a mirror asks its target several times in a row, and sends no file. So its pass over all files joins more
+         * and more pages, as long as the state is still stored in time.
+         */
+        private ChangePage readPages(Delivery open) throws KeplerException {
+            boolean isQuickPass = rule.kind() == FollowerStatus.Kind.MIRROR
+                    && state.complete.isEmpty()
+                    && !clock.isDue(quickUntilNanos);
+            joinedPages = isQuickPass ? Math.min(2 * joinedPages, MOST_JOINED_PAGES) : 1;
+            quickUntilNanos = clock.after(SAVE_EVERY.dividedBy(2));
+
+            Map<String, Change> byKey = new LinkedHashMap<>();
+            Optional<String> cursor = delayed.cursor();
+            for (int pages = 1; ; pages++) {
+                ChangePage page = InnerBucket.changePageOf(feed, new FeedQuery(cursor, open.prefixes(), false));
+                page.changes().forEach(change -> byKey.put(change.key(), change));
+                if (pages == joinedPages || !page.more()) {
+                    return new ChangePage(List.copyOf(byKey.values()), page.cursor(), page.more(), page.caughtUpAt());
+                }
+                cursor = Optional.of(page.cursor());
+            }
         }
 
         /** A short pass logs nothing. */

@@ -44,6 +44,14 @@ class IndexWriterTest {
 
         @Override
         public byte[] get(String name, Optional<String> version) throws IndexException {
+            assertThat(IndexFormat.headNumber(name))
+                    .as("a part needs only one request")
+                    .isPositive();
+            return getPart(name, version);
+        }
+
+        @Override
+        public byte[] getPart(String name, Optional<String> version) throws IndexException {
             mayFail();
             return Optional.ofNullable(objects.get(name)).orElseThrow(() -> IndexException.lost(name, "is missing"));
         }

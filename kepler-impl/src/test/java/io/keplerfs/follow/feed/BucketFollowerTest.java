@@ -89,6 +89,14 @@ class BucketFollowerTest {
         boolean canList = true;
         boolean acceptsExpiry = true;
         int comparisons;
+        final List<Integer> pageSizes = new ArrayList<>();
+        Duration timeOfPage = Duration.ZERO;
+
+        @Override
+        public void beforeChanges(List<Change> changes) {
+            pageSizes.add(changes.size());
+            clock.pause(timeOfPage);
+        }
 
         @Override
         public long deliver(Change change) throws IOException {
@@ -273,6 +281,22 @@ class BucketFollowerTest {
         runFor(120);
         assertThat(BackupProgress.ofFirstPass(cluster.admin(), mirrors.list().get(0)))
                 .isEmpty();
+    }
+
+    @Test
+    void aFirstPassJoinsPagesOnlyWhileTheyEndSoon() throws Exception {
+        put(keys(800));
+        runFor(5);
+        assertThat(receiver.delivered).containsExactlyInAnyOrder(keys(800));
+        int joinedPages = receiver.pageSizes.size();
+
+        receiver.pageSizes.clear();
+        receiver.delivered.clear();
+        receiver.timeOfPage = Duration.ofSeconds(5);
+        mirrors.restart("box", "offsite", Mirrors.Start.ALL);
+        runFor(120);
+        assertThat(receiver.delivered).containsExactlyInAnyOrder(keys(800));
+        assertThat(receiver.pageSizes).hasSizeGreaterThanOrEqualTo(2 * joinedPages);
     }
 
     @Test
