@@ -108,10 +108,12 @@ public final class BackupSetup {
     public void run(boolean hasServed) throws InterruptedException {
         while (!host.hasLeftCluster()) {
             try {
-                if (tryToOpen(hasServed)) {
+                Outcome outcome = tryToOpen(hasServed);
+                if (outcome == Outcome.OPENED) {
                     break;
+                } else if (outcome == Outcome.WAITS) {
+                    clock.pause(LOOK_EVERY);
                 }
-                clock.pause(LOOK_EVERY);
             } catch (IOException | RuntimeException failure) {
                 host.waitsBecause(explain(failure));
                 clock.pause(isOfCluster(failure) ? LOOK_EVERY : RETRY_AFTER);
@@ -143,7 +145,14 @@ public final class BackupSetup {
         return text;
     }
 
-    private boolean tryToOpen(boolean hasServed) throws IOException {
+    private enum Outcome {
+        OPENED,
+        /** The restore has ended, so the next attempt opens. */
+        RESTORED,
+        WAITS
+    }
+
+    private Outcome tryToOpen(boolean hasServed) throws IOException {
         Stage stage = hasServed ? new Stage(RestoreRecord.read(cluster), true) : stage();
         if (stage.isOpen) {
             if (plan.backup().isPresent() && host.isNewToTarget()) {
@@ -151,10 +160,10 @@ public final class BackupSetup {
             }
             learnState();
             host.open(stage.restore);
-            return true;
+            return Outcome.OPENED;
         } else if (isLeaseInUse()) {
             host.waitsBecause(stage.restore.map(RestoreRecord::describe).orElse("another node restores the backup"));
-            return false;
+            return Outcome.WAITS;
         }
         Optional<RestoreSources.Found> sources =
                 new RestoreSources(plan, environment, own).find(host, stage.restore.isPresent());
@@ -166,11 +175,11 @@ public final class BackupSetup {
             }
             learnState();
             host.open(Optional.empty());
-            return true;
+            return Outcome.OPENED;
         } else if (stage.restore.isPresent() || !awaitsOwners()) {
-            restoreInTurn(sources.get());
+            return restoreInTurn(sources.get());
         }
-        return false;
+        return Outcome.WAITS;
     }
 
     /** The first call of the application may already ask how old the lease is. */
@@ -238,7 +247,7 @@ public final class BackupSetup {
         return etag.isPresent() && !clock.isDue(silentAtNanos);
     }
 
-    private void restoreInTurn(RestoreSources.Found sources) throws IOException {
+    private Outcome restoreInTurn(RestoreSources.Found sources) throws IOException {
         LeaseOptions options = LeaseOptions.of(environment.node(), TTL);
         try {
             environment
@@ -248,10 +257,12 @@ public final class BackupSetup {
                             LEASE,
                             leaseEtag.isPresent() ? options : options.withPatience(Duration.ZERO),
                             lease -> restore(sources, lease));
+            return Outcome.RESTORED;
         } catch (KeplerException notHeld) {
             if (!isLeaseInUse()) {
                 throw notHeld;
             }
+            return Outcome.WAITS;
         }
     }
 
