@@ -40,14 +40,14 @@ public final class SystemText {
         return variables(name -> name.matches(OF_CLIENT));
     }
 
-    /** @param isRead whether a variable must be exact. Those of other programs may hold any bytes */
+    /** @param isRead whether a variable must be exact. Those of other programs may hold any bytes. It is asked only in doubt */
     public static Map<String, String> variables(Predicate<String> isRead) {
         return variables(System.getenv(), isRead);
     }
 
     static Map<String, String> variables(Map<String, String> decoded, Predicate<String> isRead) {
         decoded.forEach((name, value) -> {
-            if (isRead.test(name)) {
+            if (isSuspect(value) && isRead.test(name)) {
                 requireDecoded("the variable " + name, value);
             }
         });

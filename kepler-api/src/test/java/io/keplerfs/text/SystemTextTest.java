@@ -32,6 +32,15 @@ class SystemTextTest {
     }
 
     @Test
+    void soundVariablesDoNotMakeACommandLoadTheSettingsOfANode() {
+        Map<String, String> sound = Map.of("PATH", "/bin");
+        assertThat(SystemText.variables(sound, name -> {
+                    throw new AssertionError(name);
+                }))
+                .isEqualTo(sound);
+    }
+
+    @Test
     void aGarbledHomeDoesNotHideTheDefaultProfile() {
         assertThatThrownBy(() -> Profiles.chosenBy(Map.of("HOME", "/home/" + GARBLED)))
                 .hasMessageContainingAll("HOME", "could not decode");

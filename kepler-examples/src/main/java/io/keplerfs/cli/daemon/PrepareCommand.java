@@ -14,6 +14,7 @@ import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.PrintStream;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.SecureRandom;
 import java.time.Duration;
@@ -63,7 +64,7 @@ public final class PrepareCommand implements Callable<Integer> {
                 WorkDirectory.inside(Path.of(System.getProperty("java.io.tmpdir")), "kepler-prepare-", false)) {
             try {
                 start(nodes, work.path(), secret);
-                load(nodes, secret);
+                load(nodes, work.path().resolve("folder"), secret);
             } finally {
                 nodes.forEach(KeplerNode::close);
             }
@@ -90,7 +91,7 @@ public final class PrepareCommand implements Callable<Integer> {
         }
     }
 
-    private void load(List<KeplerNode> nodes, String secret) throws IOException {
+    private void load(List<KeplerNode> nodes, Path folder, String secret) throws IOException {
         String urls = nodes.stream()
                 .map(node -> node.httpUri().orElseThrow().toString())
                 .collect(Collectors.joining(","));
@@ -99,6 +100,10 @@ public final class PrepareCommand implements Callable<Integer> {
         run(variables, "put", "-", "files/one", "--create-bucket");
         run(variables, "cat", "files/one");
         run(variables, "ls", "files");
+        Path file = Files.createDirectory(folder).resolve("one");
+        run(variables, "get", "files/one", file.toString());
+        run(variables, "put", file.toString(), "files/one");
+        run(variables, "sync", folder.toString(), "kepler://files/");
         run(
                 variables,
                 "bench",
