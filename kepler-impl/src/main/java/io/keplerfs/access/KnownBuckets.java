@@ -24,6 +24,11 @@ public interface KnownBuckets {
         return CompletableFuture.completedFuture(BucketSettings.DEFAULTS);
     }
 
+    /** Fails if the node has not read the settings of a bucket for a minute, and cannot read them now. They may allow too much then. */
+    default CompletableFuture<?> requireRecentPolicy(String bucket) {
+        return CompletableFuture.completedFuture(null);
+    }
+
     /** The bucket as a member without data has last read it. It may have changed since, so it must decide no answer. */
     default Optional<BucketInfo> guess(String bucket) {
         return Optional.empty();

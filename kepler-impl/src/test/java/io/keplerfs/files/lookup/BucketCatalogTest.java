@@ -3,11 +3,13 @@ package io.keplerfs.files.lookup;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.keplerfs.BucketSettings;
+import io.keplerfs.Consistency;
 import io.keplerfs.Durability;
 import io.keplerfs.FileInfo;
 import io.keplerfs.KeplerCluster;
 import io.keplerfs.PutOptions;
 import io.keplerfs.UnavailableException;
+import io.keplerfs.access.KnownBuckets;
 import io.keplerfs.backend.memory.MemoryStore;
 import io.keplerfs.base.async.CompletionFailures;
 import io.keplerfs.cluster.register.value.RegisterValue;
@@ -23,6 +25,8 @@ import io.keplerfs.values.VersionId;
 import java.time.Duration;
 import java.util.List;
 import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
 import org.junit.jupiter.api.Test;
 
 /** What a node knows of buckets without asking other nodes. */
@@ -66,6 +70,28 @@ class BucketCatalogTest {
                 .putAsync("k", new byte[1], PutOptions.defaults().withDurability(Durability.FAST)));
 
         assertThat(stored.bucket()).isEqualTo("late");
+    }
+
+    @Test
+    void aNodeThatIsCutOffJudgesRequestsByTheOldPolicyForOnlyAMinute() {
+        VirtualCluster cluster = new VirtualCluster(3);
+        cluster.await(cluster.node(1).cluster.createBucketAsync("site"));
+        KnownBuckets first = cluster.node(1).cluster;
+        Supplier<CompletableFuture<BucketSettings>> settings =
+                () -> first.settingsOf("site", Consistency.QUORUM, Duration.ofSeconds(5));
+        cluster.await(settings.get());
+        cluster.network.courier((from, to, kind) -> from.equals(to) ? 0 : Courier.LOST);
+
+        cluster.pass(Duration.ofSeconds(30));
+        cluster.await(settings.get());
+        cluster.pass(Duration.ofSeconds(31));
+        Throwable outdated = cluster.await(settings.get().handle((found, failure) -> failure));
+        assertThat(outdated).hasCauseInstanceOf(UnavailableException.class);
+        cluster.await(first.settingsOf("site", Consistency.LOCAL, Duration.ofSeconds(5)));
+
+        cluster.network.courier((from, to, kind) -> 0);
+        cluster.pass(Duration.ofSeconds(30));
+        cluster.await(settings.get());
     }
 
     @Test

@@ -100,7 +100,7 @@ public final class S3Context {
 
     /** Fails with NoSuchBucket, also for a name that no bucket can have. */
     public CompletableFuture<BucketInfo> findBucket(String name) {
-        return cluster.bucketInfoAsync(name).thenCompose(this::asJudged).exceptionallyCompose(failure -> {
+        return recentBucket(name).thenCompose(this::asJudged).exceptionallyCompose(failure -> {
             Throwable outcome = CompletionFailures.unwrap(failure);
             boolean missing = outcome instanceof NotFoundException || outcome instanceof InvalidRequestException;
             return failedFuture(
@@ -112,11 +112,15 @@ public final class S3Context {
         });
     }
 
+    private CompletableFuture<BucketInfo> recentBucket(String name) {
+        return buckets.get().requireRecentPolicy(name).thenCompose(recent -> cluster.bucketInfoAsync(name));
+    }
+
     private CompletableFuture<BucketInfo> asJudged(BucketInfo stored) {
         return TrashPolicy.addTo(
                         stored.name(),
                         stored.settings(),
-                        swept -> cluster.bucketInfoAsync(swept).thenApply(BucketInfo::settings))
+                        swept -> recentBucket(swept).thenApply(BucketInfo::settings))
                 .thenApply(settings -> new BucketInfo(stored.name(), stored.createdAt(), settings));
     }
 

@@ -22,6 +22,7 @@ import io.keplerfs.PartUploads;
 import io.keplerfs.UnavailableException;
 import io.keplerfs.access.Authenticator;
 import io.keplerfs.access.KeyCache;
+import io.keplerfs.access.KnownBuckets;
 import io.keplerfs.base.encryption.WrappingKeys;
 import io.keplerfs.cluster.monitor.TrafficMeter;
 import io.keplerfs.gateway.http.TestLimits;
@@ -83,6 +84,7 @@ class FailingStoreTest {
     private final CompletableFuture<FileInfo> copied = new CompletableFuture<>();
     private volatile CompletableFuture<BucketInfo> bucket = completedFuture(PUBLIC);
     private final CompletableFuture<Boolean> deleted = new CompletableFuture<>();
+    private volatile CompletableFuture<?> recentPolicy = completedFuture(null);
     private final AtomicInteger lookups = new AtomicInteger();
     private final AtomicLong skippedNanos = new AtomicLong();
     private final WebServer server = newServer();
@@ -113,6 +115,12 @@ class FailingStoreTest {
                 InstantSource.system(),
                 Optional::empty,
                 true);
+        noKeys.useBuckets(() -> new KnownBuckets() {
+            @Override
+            public CompletableFuture<?> requireRecentPolicy(String name) {
+                return recentPolicy;
+            }
+        });
         int port = new S3Gateway(
                         server,
                         S3Options.DEFAULT.withPort(0),
@@ -185,6 +193,15 @@ class FailingStoreTest {
                 .isError(S3Error.INTERNAL_ERROR);
         after(new CorruptFileException("no good copy")).isError(S3Error.INTERNAL_ERROR);
         after(new ForbiddenException("held")).isError(S3Error.ACCESS_DENIED);
+    }
+
+    @Test
+    void anOutdatedGrantAllowsNothing() {
+        client.head("box").send().isOk();
+
+        recentPolicy = CompletableFuture.failedFuture(new UnavailableException("too few nodes"));
+
+        client.get("box/a").send().isError(S3Error.SLOW_DOWN);
     }
 
     @Test
