@@ -1,6 +1,7 @@
 package io.keplerfs.node;
 
 import com.google.common.util.concurrent.Uninterruptibles;
+import io.keplerfs.BucketInfo;
 import io.keplerfs.BucketSettings;
 import io.keplerfs.ExpiryRule;
 import io.keplerfs.ForbiddenException;
@@ -19,9 +20,11 @@ import io.keplerfs.base.async.CompletionFailures;
 import io.keplerfs.files.EmbeddedCluster;
 import io.keplerfs.inner.SweptPath;
 import io.keplerfs.inner.UploadPath;
+import io.keplerfs.text.ExpiryNote;
 import io.keplerfs.text.Placeholders;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -31,16 +34,18 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
+import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
  * Creates the buckets and the access key that the settings name, on a thread of its own, and tries until the cluster answers. It
- * changes nothing that exists but the ages of expiry rules, so any number of nodes and clients may do this at once. Thread-safe once it is started.
+ * changes nothing that exists but the expiry rules of its application, so any number of nodes and clients may do this at once. Thread-safe once it is started.
  */
 public final class Provisioning implements AutoCloseable {
     private static final Duration PAUSE = Duration.ofSeconds(1);
+    private static final Duration WATCH_EVERY = Duration.ofSeconds(10);
     private static final Duration LOOK_EVERY = Duration.ofMillis(50);
     private static final Duration READ_TIMEOUT = Duration.ofSeconds(10);
     private static final Duration END_TIMEOUT = Duration.ofSeconds(2);
@@ -62,8 +67,11 @@ public final class Provisioning implements AutoCloseable {
 
     private final List<Step> missing = new CopyOnWriteArrayList<>();
 
-    /** These steps wait for a bucket that the application creates, perhaps only once it is ready. */
+    /** Readiness does not wait for these steps. Most wait for a bucket that the application creates, perhaps only once it is ready. */
     private final List<Step> deferred = new CopyOnWriteArrayList<>();
+
+    /** These steps are repeated until the close. */
+    private final List<Step> watches = new CopyOnWriteArrayList<>();
 
     private final CountDownLatch created = new CountDownLatch(1);
     private volatile @Nullable Thread thread;
@@ -100,12 +108,31 @@ public final class Provisioning implements AutoCloseable {
                 missing.add(new Step("bucket " + name, () -> createBucket(cluster, name), expect(cluster, name))));
     }
 
-    /** The other rules of the bucket stay. A missing bucket gets the rules once somebody has created it. */
-    public void addExpiry(KeplerCluster cluster, String bucket, List<ExpiryRule> rules) {
-        missing.add(new Step(
+    /**
+     * Makes these the only rules that the application has set in any bucket. The rules of others stay. A missing bucket gets its rules
+     * once somebody has created it.
+     */
+    public void addExpiry(KeplerCluster cluster, String application, Map<String, List<ExpiryRule>> byBucket) {
+        byBucket.forEach(
+                (bucket, rules) -> missing.add(expiryStep(cluster, bucket, new DeclaredExpiry(application, rules))));
+        Creation endOthers = () -> {
+            for (BucketInfo listed : cluster.buckets()) {
+                // A listing shows only the shortest notes.
+                Map<String, String> notes = listed.settings().notes();
+                if (!byBucket.containsKey(listed.name())
+                        && (notes.containsKey(ExpiryNote.RULES) || notes.containsKey(ExpiryNote.ROUND))) {
+                    deferred.add(expiryStep(cluster, listed.name(), new DeclaredExpiry(application, List.of())));
+                }
+            }
+        };
+        deferred.add(new Step("the list of former expiry rules", endOthers, new CompletableFuture<>()));
+    }
+
+    private Step expiryStep(KeplerCluster cluster, String bucket, DeclaredExpiry declared) {
+        return new Step(
                 "expiry rules of bucket " + bucket,
-                () -> setExpiry(cluster, bucket, rules),
-                new CompletableFuture<>()));
+                () -> setExpiry(cluster, bucket, declared),
+                new CompletableFuture<>());
     }
 
     /** Keeps a node from denying a file of the path while the verdict has an obstacle. The result ends that. */
@@ -122,24 +149,31 @@ public final class Provisioning implements AutoCloseable {
         return ended;
     }
 
+    /** An instance with the old properties may still restart in a rolling deploy. So the rules that end here stay under watch. */
+    private void setExpiry(KeplerCluster cluster, String bucket, DeclaredExpiry declared) throws KeplerException {
+        List<ExpiryRule> ended = declared.stricterIn(cluster.bucketInfo(bucket).settings());
+        changeExpiry(cluster, bucket, declared::applyTo);
+        if (!ended.isEmpty()) {
+            log.info("the properties no longer have these expiry rules of bucket {}: {}", bucket, ended);
+            watches.add(new Step(
+                    "former expiry rules of bucket " + bucket,
+                    () -> changeExpiry(cluster, bucket, settings -> declared.endAgain(ended, settings)),
+                    new CompletableFuture<>()));
+        }
+    }
+
     /** Rules that the cluster refuses must not keep the application from being ready, because its rollout would stop. */
-    private static void setExpiry(KeplerCluster cluster, String bucket, List<ExpiryRule> rules) throws KeplerException {
+    private static void changeExpiry(KeplerCluster cluster, String bucket, UnaryOperator<BucketSettings> change)
+            throws KeplerException {
         try {
-            if (!cluster.bucketInfo(bucket).settings().expiry().containsAll(rules)) {
-                cluster.changeBucket(bucket, settings -> withAll(settings, rules));
+            BucketSettings present = cluster.bucketInfo(bucket).settings();
+            if (!change.apply(present).equals(present)) {
+                cluster.changeBucket(bucket, change);
             }
         } catch (InvalidRequestException | IllegalArgumentException refused) {
             log.warn(
                     "the expiry rules of bucket {} are not set, until a later start: {}", bucket, refused.getMessage());
         }
-    }
-
-    private static BucketSettings withAll(BucketSettings settings, List<ExpiryRule> rules) {
-        BucketSettings changed = settings;
-        for (ExpiryRule rule : rules) {
-            changed = changed.withExpiry(rule);
-        }
-        return changed;
     }
 
     void addKey(EmbeddedCluster cluster, String id, String secret) {
@@ -157,7 +191,7 @@ public final class Provisioning implements AutoCloseable {
     }
 
     public void start(ThreadFactory threads) {
-        if (!missing.isEmpty()) {
+        if (!missing.isEmpty() || !deferred.isEmpty()) {
             Thread creator = threads.newThread(this::createAll);
             creator.setDaemon(true);
             thread = creator;
@@ -195,11 +229,23 @@ public final class Provisioning implements AutoCloseable {
                 step.ended().complete(null);
             }
             created.countDown();
-            while (!deferred.isEmpty()) {
-                TimeUnit.MILLISECONDS.sleep(PAUSE.toMillis());
-                Step step = deferred.remove(0);
-                if (!create(step, 2)) {
-                    deferred.add(step);
+            while (!deferred.isEmpty() || !watches.isEmpty()) {
+                TimeUnit.MILLISECONDS.sleep((deferred.isEmpty() ? WATCH_EVERY : PAUSE).toMillis());
+                for (Step step : List.copyOf(deferred)) {
+                    deferred.remove(step);
+                    if (!create(step, 2)) {
+                        deferred.add(step);
+                    }
+                }
+                for (Step watch : watches) {
+                    try {
+                        watch.creation().run();
+                    } catch (KeplerException | ExecutionException failed) {
+                        if (closed) {
+                            return;
+                        }
+                        log.debug("{} are checked again later: {}", watch.name(), failed.getMessage());
+                    }
                 }
             }
         } catch (InterruptedException closing) {

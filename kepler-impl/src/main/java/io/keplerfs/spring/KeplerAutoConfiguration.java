@@ -87,10 +87,8 @@ public final class KeplerAutoConfiguration {
                 properties.buckets().stream()
                         .filter(name -> !ofNode.contains(name))
                         .toList());
-        properties
-                .expiry()
-                .forEach((bucket, rules) ->
-                        provisioning.addExpiry(node == null ? clusters.getObject() : node.cluster(), bucket, rules));
+        provisioning.addExpiry(
+                node == null ? clusters.getObject() : node.cluster(), properties.application(), properties.expiry());
         provisioning.start(work -> new IsolatedThreads().newThread("kepler-buckets", work));
         if (options.stream().anyMatch(one -> foundsAlone(one, properties))) {
             provisioning.await(BRIEF_WAIT);

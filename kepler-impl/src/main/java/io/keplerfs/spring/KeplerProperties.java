@@ -143,6 +143,11 @@ final class KeplerProperties {
         }
     }
 
+    /** The name of the application. Empty if it has none. */
+    String application() {
+        return environment.getProperty("spring.application.name", "");
+    }
+
     /** Reads the lists of {@code BUCKET/PREFIX=AGE}, and returns the rules by bucket. */
     Map<String, List<ExpiryRule>> expiry() {
         Map<String, List<ExpiryRule>> rules = new TreeMap<>();

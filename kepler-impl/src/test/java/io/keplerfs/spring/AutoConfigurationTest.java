@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.keplerfs.BucketInfo;
+import io.keplerfs.BucketSettings;
 import io.keplerfs.Credentials;
 import io.keplerfs.ExpiryRule;
 import io.keplerfs.InMemoryNetwork;
@@ -103,6 +104,32 @@ class AutoConfigurationTest {
                                             ExpiryRule.oldVersions("", Duration.ofDays(30)),
                                             ExpiryRule.files("day=1/", Duration.ofHours(2))));
                 });
+    }
+
+    @Test
+    void aRemovedPropertyEndsItsExpiryRuleAndNoOther() throws IOException {
+        InMemoryNetwork network = InMemoryNetwork.create();
+        ExpiryRule ofCode = ExpiryRule.files("code/", Duration.ofHours(1));
+        ExpiryRule ofProperty = ExpiryRule.files("tmp/", Duration.ofHours(2));
+        try (KeplerNode node = Applications.node("store", network)) {
+            KeplerCluster cluster = node.cluster();
+            cluster.createBucket("exports", BucketSettings.DEFAULTS.withExpiry(ofCode));
+            var application = Applications.plain()
+                    .withBean(KeplerNode.class, () -> node, bean -> bean.setDestroyMethodName(""))
+                    .withPropertyValues("spring.application.name=shop");
+
+            application
+                    .withPropertyValues("kepler.expiry.files=exports/tmp/=2h")
+                    .run(context -> awaitRules(cluster, ofCode, ofProperty));
+            application.run(context -> awaitRules(cluster, ofCode));
+        }
+    }
+
+    private static void awaitRules(KeplerCluster cluster, ExpiryRule... rules) {
+        await().atMost(Applications.PATIENCE)
+                .untilAsserted(() -> assertThat(
+                                cluster.bucketInfo("exports").settings().expiry())
+                        .containsExactly(rules));
     }
 
     @Test
