@@ -7,7 +7,6 @@ import io.keplerfs.ForbiddenException;
 import io.keplerfs.PutOptions;
 import io.keplerfs.nio.content.Draft;
 import io.keplerfs.nio.content.OverwriteRule;
-import io.keplerfs.nio.content.VersionReader;
 import io.keplerfs.nio.protocol.FileNotes;
 import io.keplerfs.nio.protocol.Reservations.Reservation;
 import io.keplerfs.work.Retry;
@@ -236,7 +235,7 @@ final class NewFile {
             Optional<FileInfo> current = FileTree.findFileToChange(path);
             boolean stores = isFragment
                     ? current.isEmpty() && hasName.run()
-                    : current.isEmpty() || hasName.run() || mayBeFragment(current.get(), draft);
+                    : current.isEmpty() || hasName.run() || FileNotes.isFragment(current.get());
             if (!stores) {
                 return Optional.of(Optional.empty());
             }
@@ -244,18 +243,5 @@ final class NewFile {
             // An empty result asks for another attempt.
             return stored.isPresent() ? Optional.of(stored) : Optional.empty();
         });
-    }
-
-    /** A stream and a copy of an earlier release do not mark their fragments. */
-    private static boolean mayBeFragment(FileInfo file, Draft draft) throws IOException {
-        try {
-            return FileNotes.isFragment(file) || draft.mayBeginWith(file);
-        } catch (IOException failure) {
-            if (VersionReader.isGone(failure)) {
-                // The condition of the store fails, and the next attempt judges the next version.
-                return true;
-            }
-            throw failure;
-        }
     }
 }

@@ -28,6 +28,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -174,8 +175,7 @@ class ReplacingCopyTest {
         LONGER_FAILED_COPY,
         FAILED_COPY_AND_DELETE,
         TWO_FAILED_COPIES,
-        DELETE_AND_FAILED_NEW_COPY,
-        DELETE_AND_FAILED_STREAM;
+        DELETE_AND_FAILED_NEW_COPY;
 
         void run(Path name, String content) throws IOException {
             if (name().startsWith("DELETE")) {
@@ -195,11 +195,6 @@ class ReplacingCopyTest {
                     breakOff("third", name, REPLACE_EXISTING);
                 }
                 case DELETE_AND_FAILED_NEW_COPY -> breakOff("other", name);
-                case DELETE_AND_FAILED_STREAM -> {
-                    try (OutputStream out = Files.newOutputStream(name)) {
-                        out.write(content.substring(0, 2).getBytes(UTF_8));
-                    }
-                }
             }
         }
     }
@@ -222,7 +217,7 @@ class ReplacingCopyTest {
     @Test
     void aCopyThatHasSentPartsReplacesAFragment() throws IOException {
         String content = "x".repeat(9 << 20);
-        copy(content, mine, () -> Disturbance.DELETE_AND_FAILED_STREAM.run(theirs, content));
+        copy(content, mine, () -> Disturbance.FAILED_COPY.run(theirs, content));
 
         assertThat(theirs).hasSize(content.length());
     }
@@ -251,6 +246,14 @@ class ReplacingCopyTest {
         copy("earlier", mine, () -> copy("later", theirs, () -> {}));
 
         assertThat(mine).hasContent("later");
+    }
+
+    @ParameterizedTest
+    @CsvSource({"5, xx", "5, ''", "9437184, later"})
+    void aCompleteCopyGivesWayToALaterOneThatIsShorter(int length, String later) throws IOException {
+        copy("x".repeat(length), mine, () -> copy(later, theirs, () -> {}));
+
+        assertThat(mine).hasSize(later.length()).hasContent(later);
     }
 
     @Test
