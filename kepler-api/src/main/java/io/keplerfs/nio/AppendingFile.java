@@ -162,7 +162,7 @@ final class AppendingFile extends OpenFile {
 
     private void cutDraft(long keptBytes) throws IOException {
         if (keptBytes < draft().sizeBytes()) {
-            change(keptBytes, () -> draft().truncate(keptBytes));
+            change(() -> draft().truncate(keptBytes));
         }
         force();
     }

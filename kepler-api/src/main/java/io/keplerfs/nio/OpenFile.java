@@ -281,7 +281,7 @@ abstract sealed class OpenFile implements Channel permits AppendingFile, Seekabl
         requireWritable();
         long count = sources.stream().mapToLong(ByteBuffer::remaining).sum();
         if (count > 0) {
-            change(offset, () -> {
+            change(() -> {
                 if (offset > MOST_BYTES - count) {
                     throw new FileSystemException(path.toString(), null, "a file has at most " + MOST_BYTES + " bytes");
                 }
@@ -300,12 +300,9 @@ abstract sealed class OpenFile implements Channel permits AppendingFile, Seekabl
         return count;
     }
 
-    /** Runs a step that changes the draft from an offset on. */
-    final synchronized void change(long offset, Step step) throws IOException {
+    /** Runs a step that changes the draft. */
+    final synchronized void change(Step step) throws IOException {
         discardOnFailure(() -> {
-            if (draft.isBeyondReach(offset)) {
-                store();
-            }
             step.run();
             become(Event.WRITE);
             newAttributes.remove(FileNotes.MODIFIED_AT);

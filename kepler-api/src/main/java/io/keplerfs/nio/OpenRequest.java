@@ -115,17 +115,15 @@ record OpenRequest(BucketPath path, Set<? extends OpenOption> options, Kind kind
         return kind != Kind.FILE_CHANNEL && PLAIN.containsAll(options) && (truncates() || !hasContent(found));
     }
 
-    /** A writer that comes back to parts under the key of its file stores twice. That must not put old content at risk. */
+    /** Only a stream sends parts under the key of its file, because nobody can come back to those before the file appears. */
     Draft.Parts parts(Optional<FileInfo> found) {
         // Parts that are sent early would not have the encryption that an S3 client has chosen for the file.
         if (appends()
                 || (!truncates()
                         && found.filter(file -> FileNotes.isOfS3(file.notes())).isPresent())) {
             return Draft.Parts.HELD;
-        } else if ((kind == Kind.OUTPUT_STREAM || isCopy()) && isPlain(found)) {
-            return Draft.Parts.DIRECT_IN_TURN;
         }
-        return isPlain(found) && !hasContent(found) ? Draft.Parts.DIRECT : Draft.Parts.HIDDEN;
+        return (kind == Kind.OUTPUT_STREAM || isCopy()) && isPlain(found) ? Draft.Parts.DIRECT : Draft.Parts.HIDDEN;
     }
 
     private static boolean hasContent(Optional<FileInfo> file) {

@@ -204,14 +204,14 @@ final class SeekableFile extends OpenFile {
         boolean keepsWhatItReads =
                 request().reads() && newSize > 0 && newSize == toldBytes && newSize == draft().sizeBytes();
         if (newSize < draft().sizeBytes()) {
-            change(newSize, () -> draft().truncate(newSize));
+            change(() -> draft().truncate(newSize));
         } else if (!state().hasChanges() && !keepsWhatItReads && cutsCurrent(newSize)) {
             // Another writer has made the file longer. The next store treats that like any other race.
             editIfCreated();
-            change(newSize, () -> {});
+            change(() -> {});
         } else if (hasOwnTime() && state() == OpenFileState.REPLACING && othersHaveWrittenBeyond(newSize)) {
             // The store removes those bytes anyway, but the time that was set no longer follows the last change.
-            change(newSize, () -> {});
+            change(() -> {});
         }
         position = Math.min(position, newSize);
     }

@@ -179,6 +179,7 @@ class ChannelsTest {
         try (SeekableByteChannel channel = Files.newByteChannel(FILES.path("new"), CREATE_NEW, WRITE)) {
             channel.write(ByteBuffer.wrap(content));
             channel.position(0).write(ByteBuffer.allocate(1));
+            assertThat(FILES.bucket.find("new")).isEmpty();
         }
         content[0] = 0;
         assertThat(Arrays.mismatch(FILES.bucket.get("new"), content)).isEqualTo(-1);

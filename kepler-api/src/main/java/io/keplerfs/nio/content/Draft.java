@@ -56,10 +56,8 @@ public final class Draft implements Closeable {
         HELD,
         /** To a hidden file. */
         HIDDEN,
-        /** To the key of the file, as long as it is written in order. */
-        DIRECT,
-        /** As {@link #DIRECT}, one at a time, so that the draft holds only one part. */
-        DIRECT_IN_TURN
+        /** To the key of the file, one at a time, so that the draft holds only one part. The writer cannot seek. */
+        DIRECT
     }
 
     private final Bucket bucket;
@@ -151,8 +149,8 @@ public final class Draft implements Closeable {
         return sizeBytes;
     }
 
-    /** Whether the byte at this offset has gone to the key of the file, so that it can change only after the draft is stored. */
-    public boolean isBeyondReach(long offset) {
+    /** Whether the byte at this offset has gone to the key of the file, so that it cannot change. */
+    private boolean isBeyondReach(long offset) {
         return offset < sentBytes && parts != Parts.HIDDEN;
     }
 
@@ -294,9 +292,6 @@ public final class Draft implements Closeable {
 
     /** Takes all remaining bytes. A gap before them reads as zeros. */
     public void write(ByteBuffer source, long position) throws IOException {
-        if (position != sizeBytes && upload == null && parts == Parts.DIRECT) {
-            parts = Parts.HIDDEN;
-        }
         reach(position);
         if (position > sizeBytes && source.hasRemaining()) {
             holes.add(sizeBytes, position);
@@ -347,7 +342,7 @@ public final class Draft implements Closeable {
                     : repeats.upload(bucket, key, description);
         }
         addTo(sentChecksum, from, to);
-        if (parts == Parts.DIRECT_IN_TURN || to - from > PartBuffer.MEMORY_BYTES) {
+        if (parts == Parts.DIRECT || to - from > PartBuffer.MEMORY_BYTES) {
             upload.putPart(() -> blocks.stream(from, to));
         } else {
             upload.putPartAhead(() -> blocks.stream(from, to));
