@@ -229,7 +229,7 @@ final class NewFile {
             throws IOException {
         BucketPath path = next.path();
         // A source can also end early without a failure.
-        OverwriteRule asStalled = new OverwriteRule(OverwriteRule.Row.REPLACE, true, false, true);
+        OverwriteRule asStalled = new OverwriteRule(OverwriteRule.Row.REPLACE, true, true);
         return path.getFileSystem().repeats().untilWon(path, next.description().timeout(), () -> {
             // The lookup comes first. If the reservation outlasts it, the file is not that of a later copy.
             Optional<FileInfo> current = FileTree.findFileToChange(path);

@@ -32,8 +32,6 @@ final class SeekableFile extends OpenFile {
     /** The time of the open, or of the last truncation. */
     private long beganNanos = nanoTime();
 
-    private boolean hasTruncated;
-
     /** The last answer of {@link #size}, or 0. */
     private long toldBytes;
 
@@ -195,7 +193,6 @@ final class SeekableFile extends OpenFile {
     void cut(long newSize) throws IOException {
         requireOpen();
         beganNanos = nanoTime();
-        hasTruncated = true;
         if (sharesNewFile() && cutsCurrent(newSize)) {
             // A later store could not tell these bytes from those that are written after this call.
             discardOnFailure(() -> storedSize().stored(repeats().untilWon(path(), () -> tryCutCurrent(newSize))));
@@ -235,8 +232,7 @@ final class SeekableFile extends OpenFile {
         // Files.write of an array is never a fragment, and the lookup of its open is still fresh.
         boolean isAtHand = request().isPlain(seen()) && NewFile.isCalledWithWholeContent();
         boolean isStalled = !isAtHand && nanoTime() - beganNanos >= OverwriteRule.STALLED_AFTER.toNanos();
-        boolean hasCut = hasTruncated || sizeOf(seen()) > draft().sizeBytes();
-        OverwriteRule rule = new OverwriteRule(row, isStalled, hasCut, false);
+        OverwriteRule rule = new OverwriteRule(row, isStalled, false);
         // The condition of a store to a new name finds another file by itself.
         boolean looksUp = switch (row) {
             case REPLACE ->

@@ -118,7 +118,6 @@ final class OpenFilesModel {
 
         int position;
         int openedAt;
-        int openedBytes;
         int wroteAt;
         int mode = -1;
         int modeAt;
@@ -146,7 +145,6 @@ final class OpenFilesModel {
 
         boolean missedByCopy;
         boolean stalled;
-        boolean truncated;
         List<Edit> pending = List.of();
         /** What a read may show, and which permissions a file may have that the handle creates again. */
         Set<String> views = Set.of();
@@ -188,7 +186,6 @@ final class OpenFilesModel {
             return List.of(
                     name,
                     inode,
-                    openedBytes,
                     position,
                     wroteAt,
                     mode,
@@ -384,12 +381,9 @@ final class OpenFilesModel {
         Inode old = get(h.inode);
         String bytes = h.over(h.whole ? "" : old.bytes);
         boolean isOvertaken = h.whole && hasName(h.inode) && (isOther || old.writtenAt > h.openedAt);
-        if (isOvertaken && h.stalled && old.bytes.length() > bytes.length() && old.bytes.startsWith(bytes)) {
-            // A fragment spares its retry. It may succeed only if no byte can survive that it should have cut.
-            require(!h.truncated && h.openedBytes <= bytes.length());
-            bytes = old.bytes;
-            h.whole = false;
-        } else if (isOvertaken && !bytes.equals(h.over(old.bytes))) {
+        // A writer that may be a fragment spares its retry, so it cannot succeed.
+        require(!(isOvertaken && h.stalled && old.bytes.length() > bytes.length() && old.bytes.startsWith(bytes)));
+        if (isOvertaken && !bytes.equals(h.over(old.bytes))) {
             // Zeros that nobody has written must not replace bytes that somebody has stored since the open.
             for (int i = 0; i < Math.min(bytes.length(), old.bytes.length()); i++) {
                 require(bytes.charAt(i) != '.' || old.bytes.charAt(i) == '.');
@@ -468,7 +462,6 @@ final class OpenFilesModel {
     void truncate(Handle h, int size) {
         h.position = Math.min(h.position, size);
         h.stalled = false;
-        h.truncated = true;
         int inode = h.inode < 0 ? names[h.name] : h.inode;
         String stored = get(inode).bytes;
         if (h.whole
@@ -626,7 +619,6 @@ final class OpenFilesModel {
         h.inode = names[h.name];
         h.openedAt = now;
         h.wroteAt = now;
-        h.openedBytes = get(h.inode).bytes.length();
         h.whole = h.has(TRUNCATE_EXISTING) && !h.has(CREATE_NEW);
         h.dirty = h.whole || h.inode < 0;
         boolean createsWhole = h.whole && h.inode < 0;

@@ -58,11 +58,19 @@ class OverwriteRuleTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"'', whole", "who, whole", "why, why", "wholesale, wholesale"})
-    void aStalledWriterWinsUnlessItIsAFragment(String own, String expected) throws IOException {
+    @ValueSource(strings = {"why", "wholesale"})
+    void aStalledWriterWins(String own) throws IOException {
         mine = INSTANCES.before("put", () -> Files.writeString(theirs, "whole")).resolve("f");
         stalledWith(own.getBytes(UTF_8)).close();
-        assertThat(theirs).hasContent(expected);
+        assertThat(theirs).hasContent(own);
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"", "who"})
+    void aStalledWriterThatMayBeAFragmentIsRefused(String own) throws IOException {
+        mine = INSTANCES.before("put", () -> Files.writeString(theirs, "whole")).resolve("f");
+        assertThatThrownBy(stalledWith(own.getBytes(UTF_8))::close).isInstanceOf(FileSystemException.class);
+        assertThat(theirs).hasContent("whole");
     }
 
     @ParameterizedTest
@@ -144,7 +152,12 @@ class OverwriteRuleTest {
         mine = INSTANCES
                 .before("PartUpload.complete", () -> Files.write(theirs, other))
                 .resolve("f");
-        stalledWith(own).close();
+        OutputStream out = stalledWith(own);
+        if (isRetry) {
+            assertThatThrownBy(out::close).isInstanceOf(FileSystemException.class);
+        } else {
+            out.close();
+        }
         assertThat(Arrays.mismatch(Files.readAllBytes(theirs), isRetry ? other : own))
                 .isEqualTo(-1);
     }

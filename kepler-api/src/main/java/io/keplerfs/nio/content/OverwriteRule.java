@@ -14,8 +14,8 @@ import java.util.Optional;
  * <pre>
  * row      of                                       if somebody has changed the name
  * append   APPEND                                   adds to whichever file has the name, so it needs no verdict
- * replace  the first store after TRUNCATE_EXISTING  wins, unless a hole covers the other's bytes. A stalled one does not replace its
- *                                                   retry, and does not cut off what others have appended or edited
+ * replace  the first store after TRUNCATE_EXISTING  wins, unless a hole covers the other's bytes. A stalled one is refused if it would
+ *                                                   replace its retry, or cut off what others have appended or edited
  * create   a plain writer of a new file             writes over the start of that file, or is refused
  * edit     all others                               is refused
  * </pre>
@@ -32,10 +32,9 @@ import java.util.Optional;
  * </ol>
  *
  * @param isStalled whether the writer may have given up halfway, and its retry may have overtaken it
- * @param hasCut whether the writer has asked to remove bytes beyond the end of its draft
  * @param isCopy whether the store ends a copy that replaces. Such a copy is one call, so it may take effect after all changes beside it
  */
-public record OverwriteRule(Row row, boolean isStalled, boolean hasCut, boolean isCopy) {
+public record OverwriteRule(Row row, boolean isStalled, boolean isCopy) {
     /** A sender rarely tries again sooner. A quicker writer saves the condition, which costs a round trip. */
     public static final Duration STALLED_AFTER = Duration.ofSeconds(2);
 
@@ -82,8 +81,8 @@ public record OverwriteRule(Row row, boolean isStalled, boolean hasCut, boolean 
                     ? Verdict.REFUSE
                     : Verdict.STORE;
         }
-        // The file may be the old one with an append. Its writer must then not take the old bytes for removed.
-        return hasCut ? Verdict.REFUSE : Verdict.KEEP;
+        // A copy is one call, so it may have taken effect just before the write of the longer file.
+        return isCopy ? Verdict.KEEP : Verdict.REFUSE;
     }
 
     /** Whether an append or an edit has made this version. */
