@@ -305,9 +305,14 @@ public final class RestorePlan {
         return ExpiryNote.hasRules(note) || (backup.tool == Tool.REBUILD && note.equals(S3Notes.LOCK));
     }
 
+    /** Whether the destination encrypts a file that is written now. */
+    public boolean encrypts() {
+        return present.encryptionKey().isPresent();
+    }
+
     /** The tag of an imported file. An MD5 in the clear would let anybody test guesses about an encrypted content. */
     public String tagOf(String etag) {
-        return present.encryptionKey().isPresent() ? "" : etag;
+        return encrypts() ? "" : etag;
     }
 
     /** The settings without mirrors, webhooks and the notes that a cluster writes by itself. A backup has only these. */

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 
 import io.keplerfs.Bucket;
+import io.keplerfs.BucketSettings;
 import io.keplerfs.cli.Terminal;
 import io.keplerfs.junit.KeplerTestCluster;
 import io.keplerfs.junit.S3Access;
@@ -172,7 +173,8 @@ class ImportCommandIT {
     }
 
     @Test
-    void encryptedObjectsArriveAsTheirContent() {
+    void encryptedObjectsArriveAsTheirContent() throws IOException {
+        nodes.node(0).cluster().createBucket("sealed", BucketSettings.DEFAULTS.withEncryption());
         server.createBucket("sealed", false);
         for (String kind : List.of("AES256", "aws:kms")) {
             minio.putObject(put -> put.bucket("sealed").key(kind).serverSideEncryption(kind), random(1000));

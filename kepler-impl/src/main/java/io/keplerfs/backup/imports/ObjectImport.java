@@ -3,6 +3,7 @@ package io.keplerfs.backup.imports;
 import io.keplerfs.Bucket;
 import io.keplerfs.DeleteOptions;
 import io.keplerfs.FileInfo;
+import io.keplerfs.InvalidRequestException;
 import io.keplerfs.Notes;
 import io.keplerfs.PutOptions;
 import io.keplerfs.admin.BucketImport;
@@ -92,8 +93,13 @@ record ObjectImport(
             return vanished(listed);
         }
         try (S3Source.Download object = opened.get()) {
-            Optional<ETagCheck> check = options.checksums() ? ETagCheck.of(source, object) : Optional.empty();
             RestorePlan rules = plan.get();
+            if (object.isEncrypted() && !rules.encrypts()) {
+                throw new InvalidRequestException("the source has encrypted it, and bucket '" + bucket.name()
+                        + "' would store it in the clear. Run 'kepler buckets --encrypt " + bucket.name()
+                        + "', and import again");
+            }
+            Optional<ETagCheck> check = options.checksums() ? ETagCheck.of(source, object) : Optional.empty();
             Notes notes = rules.withRetention(
                     notesOf(listed, object)
                             .withHold(object.hold())

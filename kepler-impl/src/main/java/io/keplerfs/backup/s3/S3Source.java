@@ -48,6 +48,7 @@ public final class S3Source {
      * @param etag without quotes
      * @param description its notes have the headers that the S3 endpoint keeps, and no tags
      * @param hold the legal hold, and a retention that still runs
+     * @param isEncrypted whether the server stores it encrypted
      * @param usesKms whether the ETag says nothing of the bytes for that reason
      * @param countsTags whether the server has said that the object has tags
      */
@@ -58,6 +59,7 @@ public final class S3Source {
             Site.Description description,
             Hold hold,
             boolean isFromKepler,
+            boolean isEncrypted,
             boolean usesKms,
             boolean countsTags,
             InputStream bytes)
@@ -151,6 +153,8 @@ public final class S3Source {
         if (stored.sizeBytes() == 0 && S3Sender.bytes(answer).length > 0) {
             throw new InvalidRequestException(site + " sends bytes for an object that it has listed as empty");
         }
+        String encryption =
+                head.headers().firstValue("x-amz-server-side-encryption").orElse("");
         return new Download(
                 object.key(),
                 stored.sizeBytes(),
@@ -158,10 +162,8 @@ public final class S3Source {
                 description,
                 holdIn(head),
                 head.headers().firstValue("Server").equals(Optional.of("KeplerFS")),
-                head.headers()
-                        .firstValue("x-amz-server-side-encryption")
-                        .orElse("")
-                        .startsWith("aws:kms"),
+                !encryption.isEmpty(),
+                encryption.startsWith("aws:kms"),
                 !head.headers().firstValue("x-amz-tagging-count").orElse("0").equals("0"),
                 link.paced(new ObjectContent(sender, stored.get(), head, stored.sizeBytes(), description, site)
                         .continuing(answer.body())));

@@ -195,6 +195,7 @@ class BucketImportTest {
 
     @Test
     void anETagThatCannotBeComputedIsNoDamageAndNoProof() throws IOException {
+        encryptBucket();
         source.put("kms", "x").etag = "0".repeat(32);
         source.objects.get("kms").headers = Map.of("x-amz-server-side-encryption", "aws:kms");
         source.put("parts", "xy").etag = "0".repeat(32) + "-2"; // the mock ignores partNumber
@@ -217,11 +218,29 @@ class BucketImportTest {
     }
 
     @Test
-    void anEncryptedBucketGetsNoMd5AndFollowsChanges() throws IOException {
+    void anEncryptedObjectNeedsABucketThatEncrypts() throws IOException {
+        source.put("open", "x");
+        source.put("sealed", "secret").headers = Map.of("x-amz-server-side-encryption", "AES256");
+
+        assertThat(run(plain)).isEqualTo("open COPIED, sealed FAILED");
+        assertThat(photos.exists("sealed")).isFalse();
+
+        encryptBucket();
+
+        assertThat(run(plain)).isEqualTo("open UNCHANGED, sealed COPIED");
+        assertThat(file("sealed").notes().pairs()).containsKey(S3Notes.ENCRYPTION);
+    }
+
+    private void encryptBucket() throws IOException {
         String rule =
                 "<ServerSideEncryptionConfiguration><Rule><ApplyServerSideEncryptionByDefault><SSEAlgorithm>AES256"
                         + "</SSEAlgorithm></ApplyServerSideEncryptionByDefault></Rule></ServerSideEncryptionConfiguration>";
         cluster.changeBucket("photos", settings -> settings.withNote(S3Notes.ENCRYPTION, rule));
+    }
+
+    @Test
+    void anEncryptedBucketGetsNoMd5AndFollowsChanges() throws IOException {
+        encryptBucket();
         source.put("a", "old");
         source.put("large", large());
         run(plain);
