@@ -192,6 +192,8 @@ def forgotten_volume(cluster):
 def run_pipeline(**colours):
     """Runs the script of the manual. Each argument lists the instances behind the hosts of one colour."""
     script = re.sub(r"(blue|green)-(\d)", lambda host: colours[host[1]][int(host[2]) - 1].address, (BUILT / "shrink.sh").read_text())
+    # These instances have neither a login nor a certificate.
+    script = script.replace("https://", "http://").replace(":8443/", ":8080/")
     return subprocess.run(["timeout", "300", "sh", "-c", script], capture_output=True, text=True, env=dict(os.environ, no_proxy="*"))
 
 

@@ -50,7 +50,7 @@ class MainJobsPageIT {
         nodes = Daemons.start(home, 1, Map.of("CLUSTER_SECRET", SECRET, "TRUSTED_PROXIES", "127.0.0.1"));
         cluster = nodes.a().connect();
         int port = FreePorts.next();
-        nginx = Nginx.asDocumented(home, port, nodes.a().port("HTTP_PORT"));
+        nginx = Nginx.asDocumented(home, port, nodes.a().port("HTTP_PORT"), false);
         proxy = "https://127.0.0.1:" + port;
     }
 

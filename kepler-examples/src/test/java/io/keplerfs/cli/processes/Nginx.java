@@ -33,18 +33,32 @@ record Nginx(Process process) implements AutoCloseable {
         return new Nginx(nginx);
     }
 
-    /** Serves HTTPS with the configuration of the manual, and the certificate files.crt. Two of its three nodes are down. */
-    static Nginx asDocumented(Path home, int port, int node) throws IOException, InterruptedException {
+    /** Makes NAME.crt and NAME.key. The certificate is its own authority, and has the name that the manual gives to the nodes. */
+    static void makeCertificate(Path home, String name) throws IOException, InterruptedException {
         List<String> openssl = new ArrayList<>(List.of(ToolCheck.program("openssl")));
-        openssl.addAll(List.of(
-                "req -x509 -newkey rsa:2048 -nodes -subj /CN=test -keyout files.key -out files.crt".split(" ")));
+        openssl.addAll(
+                List.of("req -x509 -newkey rsa:2048 -nodes -subj /CN=nodes.example.com -keyout %s.key -out %s.crt"
+                        .formatted(name, name)
+                        .split(" ")));
         assertThat(new ProcessBuilder(openssl).directory(home.toFile()).start().waitFor())
                 .isZero();
+    }
+
+    /**
+     * Serves HTTPS with the configuration of the manual, and the certificate files.crt. Two of its three nodes are down.
+     *
+     * @param nodeHasTls whether the node has the certificate nodes-ca.crt. Otherwise nginx speaks plain HTTP to it
+     */
+    static Nginx asDocumented(Path home, int port, int node, boolean nodeHasTls)
+            throws IOException, InterruptedException {
+        makeCertificate(home, "files");
         return start(
                 home,
                 Files.readString(Path.of("../docs/operating/security.md"))
                         .split("```nginx")[1]
                         .split("```")[0]
+                        .replace("https://kepler", nodeHasTls ? "https://kepler" : "http://kepler")
+                        .replace("nodes-ca.crt", nodeHasTls ? "nodes-ca.crt" : "files.crt")
                         .replace("10.0.0.1:3000", "127.0.0.1:" + FreePorts.next())
                         .replace("10.0.0.2:3000", "127.0.0.1:" + node)
                         .replace("10.0.0.3:3000", "127.0.0.1:" + FreePorts.next())

@@ -56,8 +56,11 @@ class NginxIT {
     }
 
     private int startNode(List<String> secrets) throws IOException {
-        KeplerNode node = KeplerNode.start(KeplerOptions.local("node-a", home.resolve("data"))
-                .httpPort(0)
+        return startNode(KeplerOptions.local("node-a", home.resolve("data")), secrets);
+    }
+
+    private int startNode(KeplerOptions.Builder options, List<String> secrets) throws IOException {
+        KeplerNode node = KeplerNode.start(options.httpPort(0)
                 .clusterSecrets(secrets)
                 .trustedProxies(List.of("127.0.0.1"))
                 .build());
@@ -121,7 +124,10 @@ class NginxIT {
     }
 
     private void startAsDocumented() throws Exception {
-        running.add(Nginx.asDocumented(home, port, startNode(List.of(SECRET))));
+        Nginx.makeCertificate(home, "nodes-ca");
+        KeplerOptions.Builder options = KeplerOptions.local("node-a", home.resolve("data"))
+                .httpTls(home.resolve("nodes-ca.crt"), home.resolve("nodes-ca.key"));
+        running.add(Nginx.asDocumented(home, port, startNode(options, List.of(SECRET)), true));
     }
 
     @Test
