@@ -7,6 +7,7 @@ import io.keplerfs.ForbiddenException;
 import io.keplerfs.PutOptions;
 import io.keplerfs.nio.content.Draft;
 import io.keplerfs.nio.content.OverwriteRule;
+import io.keplerfs.nio.content.VersionReader;
 import io.keplerfs.nio.protocol.FileNotes;
 import io.keplerfs.nio.protocol.Reservations.Reservation;
 import io.keplerfs.work.Retry;
@@ -221,6 +222,8 @@ final class NewFile {
      * any other file     stores if it has its reservation     gives way
      * </pre>
      *
+     * <p>A complete copy throws instead of giving way to a file that may be an unmarked fragment.
+     *
      * @param isFragment whether the source has failed
      * @param hasName tells whether nobody has deleted the name or begun another copy
      * @return empty if the copy has given way
@@ -237,11 +240,31 @@ final class NewFile {
                     ? current.isEmpty() && hasName.run()
                     : current.isEmpty() || hasName.run() || FileNotes.isFragment(current.get());
             if (!stores) {
+                if (!isFragment && mayBeFragment(current.orElseThrow(), draft)) {
+                    throw new FileSystemException(
+                            path.toString(),
+                            null,
+                            "a later writer has stored a shorter file, which may be only the start of this one. This copy has"
+                                    + " stored nothing. Look at the file, and repeat the copy if it is incomplete");
+                }
                 return Optional.of(Optional.empty());
             }
             var stored = next.tryStore(draft, asStalled, current);
             // An empty result asks for another attempt.
             return stored.isPresent() ? Optional.of(stored) : Optional.empty();
         });
+    }
+
+    /** A stream and a copy of an earlier release do not mark their fragments. */
+    private static boolean mayBeFragment(FileInfo file, Draft draft) throws IOException {
+        try {
+            return draft.mayBeginWith(file);
+        } catch (IOException failure) {
+            if (VersionReader.isGone(failure)) {
+                // The version that has replaced it may be one too.
+                return true;
+            }
+            throw failure;
+        }
     }
 }

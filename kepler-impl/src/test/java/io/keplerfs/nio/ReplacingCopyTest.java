@@ -250,10 +250,24 @@ class ReplacingCopyTest {
 
     @ParameterizedTest
     @CsvSource({"5, xx", "5, ''", "9437184, later"})
-    void aCompleteCopyGivesWayToALaterOneThatIsShorter(int length, String later) throws IOException {
-        copy("x".repeat(length), mine, () -> copy(later, theirs, () -> {}));
+    void aCompleteCopyThrowsIfALaterOneMayBeItsStart(int length, String later) {
+        assertThatThrownBy(() -> copy("x".repeat(length), mine, () -> copy(later, theirs, () -> {})))
+                .isInstanceOf(FileSystemException.class)
+                .hasMessageContaining("has stored nothing");
 
         assertThat(mine).hasSize(later.length()).hasContent(later);
+    }
+
+    @Test
+    void aCompleteCopyDoesNotSucceedBesideWhatABrokenStreamHasLeft() {
+        assertThatThrownBy(() -> copy("whole", mine, () -> {
+                    Files.deleteIfExists(theirs);
+                    try (OutputStream out = Files.newOutputStream(theirs)) {
+                        out.write("wh".getBytes(UTF_8));
+                    }
+                }))
+                .isInstanceOf(FileSystemException.class)
+                .hasMessageContaining("has stored nothing");
     }
 
     @Test

@@ -205,6 +205,12 @@ public final class Draft implements Closeable {
         }
     }
 
+    /** Whether a version is shorter, and this content may begin with it. Bytes that were sent can be compared only all together. */
+    public boolean mayBeginWith(FileInfo version) throws IOException {
+        long end = version.sizeBytes();
+        return end < sizeBytes && (end < sentBytes || equalsUpTo(end, version));
+    }
+
     /** Writes this content, which must be {@linkplain #isSmall small}, over the start of another draft. */
     public void writeOver(Draft other) throws IOException {
         for (long at = 0; at < sizeBytes; at += BLOCK_BYTES) {
