@@ -322,7 +322,7 @@ public final class RestorePlan {
             // A user's own note may have one of these two names.
             case ExpiredHistory.NOTE -> ExpiredHistory.of(settings).equals(ExpiredHistory.NONE);
             case "kepler.followers" -> !settings.notes().getOrDefault(note, "").startsWith("{\"format\":");
-            default -> true;
+            default -> !note.startsWith(ExpiryNote.OF_APPLICATION);
         });
     }
 

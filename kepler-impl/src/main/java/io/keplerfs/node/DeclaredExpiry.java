@@ -4,7 +4,6 @@ import io.keplerfs.BucketSettings;
 import io.keplerfs.ExpiryRule;
 import io.keplerfs.text.ExpiryNote;
 import java.util.List;
-import java.util.Map;
 import org.jspecify.annotations.NullMarked;
 
 /**
@@ -15,14 +14,11 @@ import org.jspecify.annotations.NullMarked;
  */
 @NullMarked
 record DeclaredExpiry(String application, List<ExpiryRule> rules) {
-    /** The name of the application follows. The value has the format of the note with all rules. */
-    private static final String NOTE = "kepler.expiry-of:";
-
-    /** Sets the declared rules, and removes those that the application has declared before. */
+    /** Sets the declared rules, and removes those that the application has declared before and no other one declares. */
     BucketSettings applyTo(BucketSettings settings) {
         BucketSettings changed = settings;
         for (ExpiryRule former : setIn(settings)) {
-            if (!rules.contains(former)) {
+            if (!rules.contains(former) && !isOfAnother(former, settings)) {
                 changed = changed.withoutExpiry(former.prefix(), former.kind());
             }
         }
@@ -30,9 +26,9 @@ record DeclaredExpiry(String application, List<ExpiryRule> rules) {
             changed = changed.withExpiry(rule);
         }
         return rules.isEmpty()
-                ? changed.withoutNote(NOTE + application)
+                ? changed.withoutNote(note())
                 : changed.withNote(
-                        NOTE + application,
+                        note(),
                         ExpiryNote.in(
                                 BucketSettings.DEFAULTS.withExpiryRules(rules).notes()));
     }
@@ -61,13 +57,26 @@ record DeclaredExpiry(String application, List<ExpiryRule> rules) {
 
     /** A rule that somebody has changed since is no longer the application's. */
     private List<ExpiryRule> setIn(BucketSettings settings) {
-        Map<String, String> notes = settings.notes();
-        return BucketSettings.DEFAULTS
-                .withNote(ExpiryNote.RULES, notes.getOrDefault(NOTE + application, ""))
-                .expiry()
-                .stream()
+        return listedIn(note(), settings).stream()
                 .filter(settings.expiry()::contains)
                 .toList();
+    }
+
+    private boolean isOfAnother(ExpiryRule rule, BucketSettings settings) {
+        return settings.notes().keySet().stream()
+                .filter(note -> note.startsWith(ExpiryNote.OF_APPLICATION) && !note.equals(note()))
+                .anyMatch(note -> listedIn(note, settings).contains(rule));
+    }
+
+    private String note() {
+        return ExpiryNote.OF_APPLICATION + application;
+    }
+
+    /** The note of an application has the format of the note with all rules. */
+    private static List<ExpiryRule> listedIn(String note, BucketSettings settings) {
+        return BucketSettings.DEFAULTS
+                .withNote(ExpiryNote.RULES, settings.notes().getOrDefault(note, ""))
+                .expiry();
     }
 
     private static boolean isSameTarget(ExpiryRule one, ExpiryRule other) {

@@ -46,6 +46,10 @@ import org.slf4j.LoggerFactory;
 public final class Provisioning implements AutoCloseable {
     private static final Duration PAUSE = Duration.ofSeconds(1);
     private static final Duration WATCH_EVERY = Duration.ofSeconds(10);
+
+    /** This outlasts a rolling deploy. A rule that returns later is meant to. */
+    private static final Duration WATCH_FOR = Duration.ofMinutes(10);
+
     private static final Duration LOOK_EVERY = Duration.ofMillis(50);
     private static final Duration READ_TIMEOUT = Duration.ofSeconds(10);
     private static final Duration END_TIMEOUT = Duration.ofSeconds(2);
@@ -70,7 +74,7 @@ public final class Provisioning implements AutoCloseable {
     /** Readiness does not wait for these steps. Most wait for a bucket that the application creates, perhaps only once it is ready. */
     private final List<Step> deferred = new CopyOnWriteArrayList<>();
 
-    /** These steps are repeated until the close. */
+    /** These steps are repeated for some minutes. */
     private final List<Step> watches = new CopyOnWriteArrayList<>();
 
     private final CountDownLatch created = new CountDownLatch(1);
@@ -121,7 +125,7 @@ public final class Provisioning implements AutoCloseable {
                 Map<String, String> notes = listed.settings().notes();
                 if (!byBucket.containsKey(listed.name())
                         && (notes.containsKey(ExpiryNote.RULES) || notes.containsKey(ExpiryNote.ROUND))) {
-                    deferred.add(expiryStep(cluster, listed.name(), new DeclaredExpiry(application, List.of())));
+                    setExpiry(cluster, listed.name(), new DeclaredExpiry(application, List.of()));
                 }
             }
         };
@@ -229,29 +233,43 @@ public final class Provisioning implements AutoCloseable {
                 step.ended().complete(null);
             }
             created.countDown();
-            while (!deferred.isEmpty() || !watches.isEmpty()) {
-                TimeUnit.MILLISECONDS.sleep((deferred.isEmpty() ? WATCH_EVERY : PAUSE).toMillis());
-                for (Step step : List.copyOf(deferred)) {
-                    deferred.remove(step);
-                    if (!create(step, 2)) {
-                        deferred.add(step);
-                    }
-                }
-                for (Step watch : watches) {
-                    try {
-                        watch.creation().run();
-                    } catch (KeplerException | ExecutionException failed) {
-                        if (closed) {
-                            return;
-                        }
-                        log.debug("{} are checked again later: {}", watch.name(), failed.getMessage());
-                    }
-                }
-            }
+            runDeferred();
         } catch (InterruptedException closing) {
             log.debug("stopped while {}", obstacle().orElse("nothing was missing"));
         } finally {
             created.countDown();
+        }
+    }
+
+    private void runDeferred() throws InterruptedException {
+        Duration watched = Duration.ZERO;
+        while (!closed) {
+            for (Step step : List.copyOf(deferred)) {
+                deferred.remove(step);
+                if (!create(step, 2)) {
+                    deferred.add(step);
+                }
+            }
+            boolean isWatching = !watches.isEmpty() && watched.compareTo(WATCH_FOR) < 0;
+            if (deferred.isEmpty() && !isWatching) {
+                return;
+            }
+            Duration pause = deferred.isEmpty() ? WATCH_EVERY : PAUSE;
+            TimeUnit.MILLISECONDS.sleep(pause.toMillis());
+            watched = watched.plus(pause);
+            if (isWatching) {
+                watches.forEach(Provisioning::watch);
+            }
+        }
+    }
+
+    private static void watch(Step step) {
+        try {
+            step.creation().run();
+        } catch (KeplerException | ExecutionException failed) {
+            log.debug("{} are checked again later: {}", step.name(), failed.getMessage());
+        } catch (InterruptedException closing) {
+            Thread.currentThread().interrupt();
         }
     }
 

@@ -10,6 +10,7 @@ import io.keplerfs.text.BucketAndKey;
 import io.keplerfs.work.IsolatedThreads;
 import java.time.Duration;
 import java.util.List;
+import org.springframework.beans.factory.BeanFactory;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.beans.factory.config.BeanFactoryPostProcessor;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
@@ -70,6 +71,7 @@ public final class KeplerAutoConfiguration {
     @Lazy(false)
     @DependsOn(MigrationOrder.BEAN)
     Provisioning keplerBuckets(
+            BeanFactory beans,
             KeplerProperties properties,
             ObjectProvider<KeplerOptions> options,
             ObjectProvider<KeplerNode> nodes,
@@ -88,7 +90,7 @@ public final class KeplerAutoConfiguration {
                         .filter(name -> !ofNode.contains(name))
                         .toList());
         provisioning.addExpiry(
-                node == null ? clusters.getObject() : node.cluster(), properties.application(), properties.expiry());
+                node == null ? clusters.getObject() : node.cluster(), properties.application(beans), properties.expiry());
         provisioning.start(work -> new IsolatedThreads().newThread("kepler-buckets", work));
         if (options.stream().anyMatch(one -> foundsAlone(one, properties))) {
             provisioning.await(BRIEF_WAIT);

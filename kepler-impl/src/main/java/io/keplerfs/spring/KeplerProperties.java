@@ -25,6 +25,8 @@ import java.util.Optional;
 import java.util.TreeMap;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
+import org.springframework.beans.factory.BeanFactory;
+import org.springframework.boot.autoconfigure.AutoConfigurationPackages;
 import org.springframework.boot.context.properties.bind.BindException;
 import org.springframework.boot.context.properties.bind.Bindable;
 import org.springframework.boot.context.properties.bind.Binder;
@@ -143,9 +145,10 @@ final class KeplerProperties {
         }
     }
 
-    /** The name of the application. Empty if it has none. */
-    String application() {
-        return environment.getProperty("spring.application.name", "");
+    /** The name of the application, or else its main package. Empty if it has neither. */
+    String application(BeanFactory beans) {
+        List<String> packages = AutoConfigurationPackages.has(beans) ? AutoConfigurationPackages.get(beans) : List.of();
+        return environment.getProperty("spring.application.name", packages.isEmpty() ? "" : packages.get(0));
     }
 
     /** Reads the lists of {@code BUCKET/PREFIX=AGE}, and returns the rules by bucket. */

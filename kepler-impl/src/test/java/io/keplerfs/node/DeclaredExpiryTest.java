@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.keplerfs.BucketSettings;
 import io.keplerfs.ExpiryRule;
+import io.keplerfs.restore.RestorePlan;
 import java.time.Duration;
 import java.util.List;
 import org.jspecify.annotations.NullMarked;
@@ -27,6 +28,22 @@ class DeclaredExpiryTest {
         assertThat(shop().applyTo(set)).isEqualTo(BucketSettings.DEFAULTS);
         assertThat(new DeclaredExpiry("job", List.of()).applyTo(set)).isEqualTo(set);
         assertThat(shop().applyTo(set.withExpiry(LONG)).expiry()).containsExactly(LONG);
+    }
+
+    @Test
+    void aRuleStaysUntilItsLastApplicationHasDroppedIt() {
+        BucketSettings ofBoth =
+                new DeclaredExpiry("job", List.of(SHORT)).applyTo(shop(SHORT).applyTo(BucketSettings.DEFAULTS));
+        BucketSettings ofJob = shop().applyTo(ofBoth);
+
+        assertThat(ofJob.expiry()).containsExactly(SHORT);
+        assertThat(new DeclaredExpiry("job", List.of()).applyTo(ofJob)).isEqualTo(BucketSettings.DEFAULTS);
+    }
+
+    @Test
+    void aRestoreSeesOnlyTheRules() {
+        assertThat(RestorePlan.portable(shop(SHORT).applyTo(BucketSettings.DEFAULTS)))
+                .isEqualTo(RestorePlan.portable(BucketSettings.DEFAULTS.withExpiry(SHORT)));
     }
 
     @Test

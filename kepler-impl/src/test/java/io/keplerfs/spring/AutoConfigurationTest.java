@@ -19,6 +19,8 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import org.springframework.beans.factory.support.BeanDefinitionRegistry;
+import org.springframework.boot.autoconfigure.AutoConfigurationPackages;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -122,6 +124,29 @@ class AutoConfigurationTest {
                     .withPropertyValues("kepler.expiry.files=exports/tmp/=2h")
                     .run(context -> awaitRules(cluster, ofCode, ofProperty));
             application.run(context -> awaitRules(cluster, ofCode));
+        }
+    }
+
+    @Test
+    void applicationsWithoutANameAreToldApartByTheirPackages() throws IOException {
+        try (KeplerNode node = Applications.node("store", InMemoryNetwork.create())) {
+            KeplerCluster cluster = node.cluster();
+            cluster.createBucket("exports");
+            ExpiryRule ofShop = ExpiryRule.files("shop/", Duration.ofHours(2));
+            ExpiryRule ofJob = ExpiryRule.files("job/", Duration.ofHours(2));
+
+            for (String name : List.of("shop", "job")) {
+                Applications.plain()
+                        .withBean(KeplerNode.class, () -> node, bean -> bean.setDestroyMethodName(""))
+                        .withInitializer(context ->
+                                AutoConfigurationPackages.register((BeanDefinitionRegistry) context, "com." + name))
+                        .withPropertyValues("kepler.expiry.files=exports/" + name + "/=2h")
+                        .run(context -> await().atMost(Applications.PATIENCE)
+                                .until(() -> cluster.bucketInfo("exports").settings().expiry().stream()
+                                        .anyMatch(rule -> rule.prefix().startsWith(name))));
+            }
+
+            assertThat(cluster.bucketInfo("exports").settings().expiry()).containsExactlyInAnyOrder(ofShop, ofJob);
         }
     }
 
