@@ -66,8 +66,7 @@ public record Commands(FirstAnswers answers) {
     private CompletableFuture<Turn> takeTurn(VersionId id, Terms terms) {
         return !committer().registers().hasLedgers()
                 ? completedFuture(Turn.UNCHECKED)
-                : answers.versions()
-                        .newest(BEGUN, TIMEOUT)
+                : read(BEGUN)
                         .thenCompose(read -> committer().newId())
                         .thenCompose(attempt ->
                                 begin(id, new WireWriter().version(attempt).toBytes(), terms))
@@ -116,20 +115,26 @@ public record Commands(FirstAnswers answers) {
     }
 
     private CompletableFuture<?> firstAnswer(VersionId id) {
-        return answers.versions()
-                .newest(ANSWERED, TIMEOUT)
-                .exceptionally(unread -> RegisterValue.NONE)
-                .thenCompose(value -> {
-                    Ledger.Entry first = value.ledger().find(id).orElse(null);
-                    if (first == null) {
-                        return failedFuture(unknown(id));
-                    } else if (first.kind() == Ledger.Verdict.DONE) {
-                        return completedFuture(value);
-                    }
-                    ChangeResult refused =
-                            FileOutcome.refusedBefore(ANSWERED, first.outcome()).resultOn(value);
-                    return failedFuture(ManifestCommitter.exceptionOf(ANSWERED, id, refused));
-                });
+        return read(ANSWERED).exceptionally(unread -> RegisterValue.NONE).thenCompose(value -> {
+            Ledger.Entry first = value.ledger().find(id).orElse(null);
+            if (first == null) {
+                return failedFuture(unknown(id));
+            } else if (first.kind() == Ledger.Verdict.DONE) {
+                return completedFuture(value);
+            }
+            ChangeResult refused =
+                    FileOutcome.refusedBefore(ANSWERED, first.outcome()).resultOn(value);
+            return failedFuture(ManifestCommitter.exceptionOf(ANSWERED, id, refused));
+        });
+    }
+
+    /** After a merge, the reader of files refuses a register without a value, because its file may still arrive. */
+    private CompletableFuture<RegisterValue> read(RegisterKey key) {
+        return committer()
+                .views()
+                .awaitOwnership(TIMEOUT)
+                .thenCompose(ready -> committer().registers().read(key, TIMEOUT))
+                .thenApply(found -> found.value());
     }
 
     private boolean isLate(ClientRequest request, VersionId id) {

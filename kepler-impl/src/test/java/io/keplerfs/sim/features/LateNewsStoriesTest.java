@@ -1,5 +1,6 @@
 package io.keplerfs.sim.features;
 
+import static java.util.concurrent.CompletableFuture.completedFuture;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.keplerfs.BucketInfo;
@@ -14,8 +15,11 @@ import io.keplerfs.access.KeyCache;
 import io.keplerfs.admin.AccessKeyOptions;
 import io.keplerfs.admin.AccessKeys;
 import io.keplerfs.admin.MirrorOptions;
+import io.keplerfs.base.async.ClientRequest;
 import io.keplerfs.base.async.Futures;
+import io.keplerfs.base.async.Patience;
 import io.keplerfs.base.async.Thresholds;
+import io.keplerfs.base.ids.FirstOutcomes;
 import io.keplerfs.base.notes.FollowRule;
 import io.keplerfs.cluster.ring.Ring;
 import io.keplerfs.cluster.rpc.MessageKind;
@@ -34,8 +38,10 @@ import io.keplerfs.values.VersionId;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
@@ -207,6 +213,29 @@ class LateNewsStoriesTest {
         assertThat(small.isHandingOver()).isFalse();
         assertThat(Losses.pendingOf(small)).isEmpty();
         assertAllFilesHaveArrived(apart);
+    }
+
+    @Test
+    void aCommandRunsOnceThroughANodeThatStillHandsOverItsFiles() {
+        ClustersApart apart = new ClustersApart(1, List.of(2, 1));
+        WholeNode small = apart.nodes.get(2);
+        fill(apart, small, NOTED);
+        Optional<UUID> large = Simulation.clusterOf(apart.nodes.get(0));
+        apart.meet();
+        apart.loop.runUntil(() -> Simulation.clusterOf(small).equals(large), Duration.ofMinutes(1));
+        apart.pass(Duration.ofMillis(300));
+        VersionId id = VersionId.notBefore(small.clusterMillis(), 1);
+        Patience caller = Patience.ENDLESS.withRequest(
+                Optional.of(new ClientRequest(Optional.of(id), false, OptionalLong.empty())));
+        AtomicInteger runs = new AtomicInteger();
+
+        for (int copy = 0; copy < 2; copy++) {
+            CompletableFuture<Integer> answer = FirstOutcomes.of(caller.bind(small.cluster()))
+                    .runOnceAsync(() -> completedFuture(runs.incrementAndGet()), () -> completedFuture(runs.get()));
+            apart.loop.runUntil(answer::isDone, Duration.ofSeconds(5));
+            assertThat(small.isHandingOver()).isTrue();
+            assertThat(answer).isCompletedWithValue(1);
+        }
     }
 
     @Test
