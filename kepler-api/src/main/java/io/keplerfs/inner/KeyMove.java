@@ -20,6 +20,7 @@ import io.keplerfs.UnavailableException;
 import io.keplerfs.values.VersionId;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -59,7 +60,7 @@ final class KeyMove implements MoveSteps {
         this.options = options;
         this.id = options.version().orElse(fresh);
         this.began = Instant.ofEpochMilli(fresh.notBeforeMillis().orElse(0));
-        this.steps = new BlockingSteps(bucket, this::now, KeyMove::once);
+        this.steps = new BlockingSteps(bucket, () -> began, KeyMove::once);
     }
 
     /** Whoever meets a claim may make its copy, and knows nothing of the options. So these must not describe the copy. */
@@ -213,8 +214,8 @@ final class KeyMove implements MoveSteps {
     }
 
     @Override
-    public Instant now() {
-        return began;
+    public CompletableFuture<Duration> ageOf(MoveClaim claim, FileInfo claimed) {
+        return steps.ageOf(claim, claimed);
     }
 
     @Override

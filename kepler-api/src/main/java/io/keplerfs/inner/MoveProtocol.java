@@ -18,7 +18,6 @@ import io.keplerfs.PutOptions;
 import io.keplerfs.UnavailableException;
 import io.keplerfs.values.VersionId;
 import java.time.Duration;
-import java.time.Instant;
 import java.util.Collections;
 import java.util.Comparator;
 import java.util.LinkedHashMap;
@@ -237,17 +236,35 @@ public record MoveProtocol(MoveSteps steps) {
         return copyInTurn(claim, condition.retryOf(claim.id()), 1)
                 .thenApply(isCopied -> isCopied ? COPIED : PENDING)
                 .exceptionallyCompose(onOutcome(failure -> stateOf(claim)))
-                .thenCompose(state -> act(state, claim, claimed, isStuck(claim)));
+                .thenCompose(
+                        state -> state == PENDING ? cancelIfStuck(claim, claimed) : act(state, claim, claimed, false));
     }
 
-    /** For a caller that cannot make the copy, and has not found it. Completes with whether it has released the claim. */
-    public CompletableFuture<Boolean> releaseIfStuck(MoveClaim claim, FileInfo claimed) {
-        return isStuck(claim) ? release(claim, claimed) : completedFuture(false);
+    /**
+     * For a caller that cannot make the copy, and has not found it. Somebody else may be making it right now, so the claim stays until that
+     * copy can no longer arrive, or the owners have forgotten its fate.
+     */
+    private CompletableFuture<MoveState> cancelIfStuck(MoveClaim claim, FileInfo claimed) {
+        return isStuck(claim, claimed)
+                .thenCompose(isStuck -> isStuck ? ruleOutCopy(claim, true) : completedFuture(false))
+                .thenCompose(givesUp -> givesUp ? releaseUnlessArrived(claim, claimed) : completedFuture(PENDING));
     }
 
-    private boolean isStuck(MoveClaim claim) {
-        Instant made = Instant.ofEpochMilli(claim.id().notBeforeMillis().orElse(0));
-        return Duration.between(made, steps.now()).abs().compareTo(STUCK_AFTER) > 0;
+    /** Deletes the source if the copy exists, and cancels a move that is stuck. For a caller that can only guess the key of the target. */
+    public CompletableFuture<?> settleWithoutCopy(MoveClaim claim, FileInfo claimed) {
+        return stateOf(claim)
+                .thenCompose(state ->
+                        state.hasArrived() ? act(state, claim, claimed, false) : cancelIfStuck(claim, claimed));
+    }
+
+    /** For a caller that cannot even guess the key of the target. */
+    public CompletableFuture<?> releaseIfStuck(MoveClaim claim, FileInfo claimed) {
+        return isStuck(claim, claimed)
+                .thenCompose(isStuck -> isStuck ? release(claim, claimed) : completedFuture(false));
+    }
+
+    private CompletableFuture<Boolean> isStuck(MoveClaim claim, FileInfo claimed) {
+        return steps.ageOf(claim, claimed).thenApply(age -> age.compareTo(STUCK_AFTER) > 0);
     }
 
     /** Takes the step of the table. If that fails, the next access meets the claim, and takes it. */
@@ -303,7 +320,7 @@ public record MoveProtocol(MoveSteps steps) {
             // In a ring of two, the overtaken copy needs the source of the first move, which stays claimed until it is
             // gone.
             return (ring.size() > 2
-                            ? ruleOutCopy(ring.get((ring.indexOf(first) + 1) % ring.size()))
+                            ? ruleOutCopy(ring.get((ring.indexOf(first) + 1) % ring.size()), false)
                             : completedFuture(true))
                     .thenCompose(
                             isSafe -> isSafe ? end(first, awaited, first.conditionInRing()) : completedFuture(false));
@@ -313,13 +330,18 @@ public record MoveProtocol(MoveSteps steps) {
     /**
      * Has the owners of the target store a refusal under the id of a claim, unless its copy has happened. No version has this etag, so the
      * delete changes nothing else. Completes with whether no copy that is on its way can still arrive.
+     *
+     * @param ifInDoubt the result if the owners cannot tell
      */
-    private CompletableFuture<Boolean> ruleOutCopy(MoveClaim claim) {
+    private CompletableFuture<Boolean> ruleOutCopy(MoveClaim claim, boolean ifInDoubt) {
         DeleteOptions refused = DeleteOptions.ifMatch(VersionId.NONE.toString()).retryOf(claim.id());
         return steps.untilKnown(PutOptions.defaults(), unused -> steps.delete(claim.targetKey(), refused))
                 .thenApply(wasCopied -> true)
                 .exceptionallyCompose(onOutcome(failure -> completedFuture(
-                        failure instanceof PreconditionFailedException || failure instanceof NotFoundException)));
+                        failure instanceof IndeterminateException
+                                ? ifInDoubt
+                                : failure instanceof PreconditionFailedException
+                                        || failure instanceof NotFoundException)));
     }
 
     /** Completes or releases a claim. Completes with false if this caller can do neither. */

@@ -5,7 +5,7 @@ import io.keplerfs.FileInfo;
 import io.keplerfs.Notes;
 import io.keplerfs.PutOptions;
 import io.keplerfs.values.VersionId;
-import java.time.Instant;
+import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
@@ -17,8 +17,8 @@ import java.util.function.Function;
 public interface MoveSteps {
     String bucketName();
 
-    /** The wall clock. */
-    Instant now();
+    /** How long a claim has been on its source. Only a node knows that. Other callers compare their clock with that of the mover. */
+    CompletableFuture<Duration> ageOf(MoveClaim claim, FileInfo claimed);
 
     CompletableFuture<Optional<FileInfo>> find(String key);
 

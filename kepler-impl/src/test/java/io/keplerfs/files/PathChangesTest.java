@@ -60,9 +60,13 @@ class PathChangesTest {
 
     /** Leaves what a mover does that dies after its first step. */
     private VersionId claim(String prefix, String source, String target) {
+        return claim(prefix, source, target, newId());
+    }
+
+    private VersionId claim(String prefix, String source, String target, VersionId id) {
         FileInfo file = find(prefix + source).orElseThrow();
         VersionId replaced = find(prefix + target).map(FileInfo::version).orElse(VersionId.NONE);
-        MoveClaim claim = new MoveClaim(true, source, file.version(), target, replaced, newId());
+        MoveClaim claim = new MoveClaim(true, source, file.version(), target, replaced, id);
         cluster.await(cluster.node(1).bucket().versions().replaceNotesAsync(file, claim.addTo(file.notes()), false));
         return claim.id();
     }
@@ -189,10 +193,29 @@ class PathChangesTest {
         assertThat(keys()).containsExactly("hot/a");
     }
 
+    /** The put stands for the commit of a node that has read the source of its copy while that was still claimed. */
     @Test
-    void anAppendEndsTheMoveOfAWrapperOnceItFindsTheCopy() {
+    void theLateCopyOfAMoveThatAnAppendHasCancelledIsRefused() {
+        cluster.put(1, "tenant/a", OLD);
+        VersionId id = claim("tenant/", "a", "b");
+        PutOptions copy = PutOptions.ifAbsent()
+                .withNotes(find("tenant/a").orElseThrow().notes())
+                .retryOf(id);
+        cluster.pass(Duration.ofMinutes(6));
+        cluster.await(append("tenant/a"));
+
+        assertThat(cluster.failureOf(cluster.node(1).bucket().putAsync("tenant/b", OLD, copy)))
+                .isInstanceOf(PreconditionFailedException.class);
+        assertThat(keys()).containsExactly("tenant/a");
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {0, -60, 60})
+    void anAppendEndsTheMoveOfAWrapperOnceItFindsTheCopy(int minutesAheadOfCluster) {
         FileInfo source = cluster.put(1, "tenant/a", OLD);
-        PutOptions copy = PutOptions.ifAbsent().withVersion(claim("tenant/", "a", "b"));
+        VersionId id = VersionId.notBefore(
+                cluster.millis() + Duration.ofMinutes(minutesAheadOfCluster).toMillis(), 1);
+        PutOptions copy = PutOptions.ifAbsent().withVersion(claim("tenant/", "a", "b", id));
         CompletableFuture<FileInfo> append = append("tenant/a");
         cluster.pass(Duration.ofSeconds(1));
         assertThat(append).isNotDone();

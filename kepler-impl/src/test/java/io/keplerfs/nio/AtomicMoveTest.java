@@ -265,9 +265,15 @@ class AtomicMoveTest {
         Path source = new BucketFileSystem("", full.wrap(FILES.bucket), time).getPath("a");
 
         assertThatThrownBy(() -> Files.delete(source)).hasMessageContaining("is being moved to b");
+        FileInfo claimed = FILES.bucket.find("a").orElseThrow();
         time.wallClockAhead = Duration.ofMinutes(6);
         Files.delete(source);
 
+        PutOptions lateCopy = PutOptions.ifAbsent()
+                .withNotes(claimed.notes())
+                .retryOf(MoveClaim.on(claimed).orElseThrow().id());
+        assertThatThrownBy(() -> FILES.bucket.put("b", new byte[] {'a'}, lateCopy))
+                .isInstanceOf(PreconditionFailedException.class);
         assertThat(FILES.keys()).isEmpty();
     }
 

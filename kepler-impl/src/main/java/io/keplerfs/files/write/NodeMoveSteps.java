@@ -19,7 +19,7 @@ import io.keplerfs.inner.MoveClaim;
 import io.keplerfs.inner.MoveSteps;
 import io.keplerfs.spi.RegisterKey;
 import io.keplerfs.values.VersionId;
-import java.time.Instant;
+import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -50,9 +50,13 @@ record NodeMoveSteps(
         return new NodeMoveSteps(paths, bucketName, bucket, prefix, Optional.of(source), call);
     }
 
+    /** The id of a claim may have the time of a wall clock, which can be far from that of the cluster. */
     @Override
-    public Instant now() {
-        return Instant.ofEpochMilli(paths.node().loop().time().millis());
+    public CompletableFuture<Duration> ageOf(MoveClaim claim, FileInfo claimed) {
+        return paths.files()
+                .versions()
+                .newest(register(claimed.key()), call.left())
+                .thenApply(value -> Duration.ofMillis(paths.node().loop().time().millis() - value.writtenMillis()));
     }
 
     @Override

@@ -150,12 +150,8 @@ public record PathChanges(
         Optional<MoveClaim> claim = MoveClaim.on(file);
         if (claim.isEmpty()) {
             return moves.deleteSourceOf(file);
-        } else if (steps.prefix().isEmpty()) {
-            return moves.settle(file, any -> false);
         }
-        return steps.find(claim.get().targetKey())
-                .thenCompose(target -> target.map(moves::deleteSourceOf).orElseGet(() -> completedFuture(false)))
-                .thenCompose(isDeleted -> isDeleted ? completedFuture(true) : moves.releaseIfStuck(claim.get(), file));
+        return steps.prefix().isEmpty() ? moves.settle(file, any -> false) : moves.settleWithoutCopy(claim.get(), file);
     }
 
     private CompletableFuture<NodeMoveSteps> stepsIn(String bucket, String prefix, CallContext call) {

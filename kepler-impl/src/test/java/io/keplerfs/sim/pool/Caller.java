@@ -168,6 +168,7 @@ abstract class Caller {
 
     private void requireEnded(Call call) {
         if (call.outcome == Outcome.OPEN) {
+            call.remarks += connection.story();
             world.violation("a call does not end in a healthy cluster: " + pair + " " + call + pair.history());
         }
     }
