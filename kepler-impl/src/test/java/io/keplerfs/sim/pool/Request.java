@@ -57,7 +57,7 @@ final class Request {
     /** Whether it travels as the only file of a bulk request. */
     private final boolean isBulk;
 
-    /** Whoever meets a move sends its copy again under the same id, so the ledger keeps no refusal, and its reason can change. */
+    /** Whoever meets a move sends its copy again, or asks for it, under the same id. So the reason of a refusal can change. */
     private final boolean isStepOfMove;
 
     private @Nullable String answer;
@@ -80,7 +80,7 @@ final class Request {
         hasLedger = pool.plan.hasLedger(origin);
         Optional<VersionId> chosen = idIn(arguments);
         id = chosen.orElseGet(ids);
-        isStepOfMove = chosen.isPresent() && !isWholeCall && name().equals("joinAsync");
+        isStepOfMove = chosen.isPresent() && !isWholeCall && (name().equals("joinAsync") || asksForCopy());
         isBulk = fitsBulk(isWholeCall) && pool.world.oneIn(3);
         boolean tellsTime = isBulk || chosen.isPresent() || id.notBeforeMillis().isEmpty();
         firstSentMillis = origin.clusterMillis();
@@ -116,6 +116,13 @@ final class Request {
             return Optional.of(cluster -> cluster.bucket(bucket).partUploads().get(key, upload.id()));
         }
         return Optional.empty();
+    }
+
+    /** Whether it is the put that no version can meet, and that succeeds only as the repetition of a copy. */
+    private boolean asksForCopy() {
+        return name().equals("putAsync")
+                && arguments[arguments.length - 1] instanceof PutOptions options
+                && options.ifMatch().equals(Optional.of(VersionId.NONE.toString()));
     }
 
     /** A file system needs more of a copy than a bulk request tells. */
