@@ -424,7 +424,7 @@ public final class Pool {
     }
 
     /** No node can complete the move of a wrapper, so it is cancelled after five minutes. See docs/java/nio.md#copies-and-moves. */
-    private static boolean isBehindMove(Throwable failure) {
+    public static boolean isBehindMove(Throwable failure) {
         return failure instanceof UnavailableException && failure.getMessage().contains("is part of a move");
     }
 

@@ -748,7 +748,7 @@ public final class FileWorkload implements Workload {
             Optional<Throwable> failure = world.failureOf(answer);
             if (failure.isEmpty()) {
                 return answer.join();
-            } else if (seconds > 64) {
+            } else if (seconds > (Pool.isBehindMove(failure.get()) ? 256 : 64)) {
                 world.violation(otherwise + ": " + failure.get());
             }
             world.pass(Duration.ofSeconds(seconds));
