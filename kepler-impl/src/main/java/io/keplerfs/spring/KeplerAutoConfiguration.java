@@ -90,7 +90,9 @@ public final class KeplerAutoConfiguration {
                         .filter(name -> !ofNode.contains(name))
                         .toList());
         provisioning.addExpiry(
-                node == null ? clusters.getObject() : node.cluster(), properties.application(beans), properties.expiry());
+                node == null ? clusters.getObject() : node.cluster(),
+                properties.application(beans),
+                properties.expiry());
         provisioning.start(work -> new IsolatedThreads().newThread("kepler-buckets", work));
         if (options.stream().anyMatch(one -> foundsAlone(one, properties))) {
             provisioning.await(BRIEF_WAIT);

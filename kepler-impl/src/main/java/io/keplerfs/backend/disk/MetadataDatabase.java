@@ -448,7 +448,8 @@ public final class MetadataDatabase {
     }
 
     /** Like {@link #query}, for a function that looks at one register. */
-    <T> CompletableFuture<T> queryRegister(RegisterKey key, RegisterQueries.Need need, Function<Store.Snapshot, T> function) throws IOException {
+    <T> CompletableFuture<T> queryRegister(
+            RegisterKey key, RegisterQueries.Need need, Function<Store.Snapshot, T> function) throws IOException {
         try {
             Optional<CompletableFuture<T>> answer = registerQueries.fromDisk(key, need, function);
             return answer.isPresent() ? answer.get() : query(function::apply);

@@ -122,7 +122,8 @@ class RegisterQueriesTest {
     @Test
     void aSummaryOrABallotFromTheTableReadsNoContent() throws IOException {
         RegisterRow large = row(1, 5, text("5 is too long for the cache", 200_000));
-        RegisterRow listed = new RegisterRow(key(1), large.promised(), large.accepted(), large.value(), large.memory(), 8);
+        RegisterRow listed =
+                new RegisterRow(key(1), large.promised(), large.accepted(), large.value(), large.memory(), 8);
         put(store, listed);
 
         restart();

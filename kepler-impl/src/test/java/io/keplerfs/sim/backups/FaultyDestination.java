@@ -121,7 +121,8 @@ final class FaultyDestination {
             CompletableFuture<?> ended = call.call();
             Throwable failure = ended.handle((result, failed) -> CompletionFailures.unwrap(failed))
                     .join();
-            // At rest, no fault makes a write indeterminate. An id from before a forced view does, and the tool must cope with that.
+            // At rest, no fault makes a write indeterminate. An id from before a forced view does, and the tool must
+            // cope with that.
             if (failure instanceof UnavailableException
                     || (failure instanceof IndeterminateException && !isAtRest)
                     || failure instanceof CorruptFileException) {
