@@ -246,8 +246,12 @@ public record MoveProtocol(MoveSteps steps) {
      */
     private CompletableFuture<MoveState> cancelIfStuck(MoveClaim claim, FileInfo claimed) {
         return isStuck(claim, claimed)
-                .thenCompose(isStuck -> isStuck ? ruleOutCopy(claim, true) : completedFuture(false))
-                .thenCompose(givesUp -> givesUp ? releaseUnlessArrived(claim, claimed) : completedFuture(PENDING));
+                .thenCompose(isStuck -> isStuck ? ruleOutCopy(claim) : completedFuture(CopyFate.OPEN))
+                .thenCompose(fate -> switch (fate) {
+                    case MADE -> act(COPIED, claim, claimed, true);
+                    case RULED_OUT, FORGOTTEN -> releaseUnlessArrived(claim, claimed);
+                    case OPEN -> completedFuture(PENDING);
+                });
     }
 
     /** Deletes the source if the copy exists, and cancels a move that is stuck. For a caller that can only guess the key of the target. */
@@ -317,31 +321,53 @@ public record MoveProtocol(MoveSteps steps) {
                     .toList();
             MoveClaim first = Collections.min(
                     ring, Comparator.comparing(claim -> claim.id().toString()));
-            // In a ring of two, the overtaken copy needs the source of the first move, which stays claimed until it is
-            // gone.
+            // In a ring of two, the overtaken copy needs the source of the first move, which stays claimed.
             return (ring.size() > 2
-                            ? ruleOutCopy(ring.get((ring.indexOf(first) + 1) % ring.size()), false)
-                            : completedFuture(true))
-                    .thenCompose(
-                            isSafe -> isSafe ? end(first, awaited, first.conditionInRing()) : completedFuture(false));
+                            ? ruleOutCopy(ring.get((ring.indexOf(first) + 1) % ring.size()))
+                            : completedFuture(CopyFate.RULED_OUT))
+                    .thenCompose(fate -> fate == CopyFate.RULED_OUT || fate == CopyFate.MADE
+                            ? end(first, awaited, first.conditionInRing())
+                            : completedFuture(false));
         });
+    }
+
+    /** What the owners of a target tell about the copy of a claim. */
+    private enum CopyFate {
+        MADE,
+        RULED_OUT,
+        /** They no longer know, so they let no attempt run. */
+        FORGOTTEN,
+        /** They have not answered, so it may still arrive. */
+        OPEN
     }
 
     /**
      * Has the owners of the target store a refusal under the id of a claim, unless its copy has happened. No version has this etag, so the
-     * delete changes nothing else. Completes with whether no copy that is on its way can still arrive.
-     *
-     * @param ifInDoubt the result if the owners cannot tell
+     * delete changes nothing else.
      */
-    private CompletableFuture<Boolean> ruleOutCopy(MoveClaim claim, boolean ifInDoubt) {
+    private CompletableFuture<CopyFate> ruleOutCopy(MoveClaim claim) {
         DeleteOptions refused = DeleteOptions.ifMatch(VersionId.NONE.toString()).retryOf(claim.id());
         return steps.untilKnown(PutOptions.defaults(), unused -> steps.delete(claim.targetKey(), refused))
-                .thenApply(wasCopied -> true)
-                .exceptionallyCompose(onOutcome(failure -> completedFuture(
-                        failure instanceof IndeterminateException
-                                ? ifInDoubt
-                                : failure instanceof PreconditionFailedException
-                                        || failure instanceof NotFoundException)));
+                .thenApply(existed -> CopyFate.MADE)
+                .exceptionallyCompose(onOutcome(failure -> {
+                    if (failure instanceof IndeterminateException) {
+                        return fateInDoubt(claim);
+                    }
+                    boolean isRefused =
+                            failure instanceof PreconditionFailedException || failure instanceof NotFoundException;
+                    return completedFuture(isRefused ? CopyFate.RULED_OUT : CopyFate.OPEN);
+                }));
+    }
+
+    /** A write is also indeterminate after a timeout, so only the question tells whether the owners have forgotten the copy. */
+    private CompletableFuture<CopyFate> fateInDoubt(MoveClaim claim) {
+        return steps.hasHappened(claim.targetKey(), claim.id())
+                .thenApply(isCopied -> isCopied ? CopyFate.MADE : CopyFate.OPEN)
+                .exceptionallyCompose(onOutcome(failure -> {
+                    boolean isAnswer = failure instanceof IndeterminateException
+                            && !(failure.getCause() instanceof UnavailableException);
+                    return completedFuture(isAnswer ? CopyFate.FORGOTTEN : CopyFate.OPEN);
+                }));
     }
 
     /** Completes or releases a claim. Completes with false if this caller can do neither. */

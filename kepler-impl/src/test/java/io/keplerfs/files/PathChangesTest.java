@@ -2,6 +2,8 @@ package io.keplerfs.files;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.keplerfs.Bucket;
+import io.keplerfs.DeleteOptions;
 import io.keplerfs.FileInfo;
 import io.keplerfs.ListOptions;
 import io.keplerfs.Piece;
@@ -207,6 +209,20 @@ class PathChangesTest {
         assertThat(cluster.failureOf(cluster.node(1).bucket().putAsync("tenant/b", OLD, copy)))
                 .isInstanceOf(PreconditionFailedException.class);
         assertThat(keys()).containsExactly("tenant/a");
+    }
+
+    @Test
+    void theSourceOfAnOldMoveDoesNotReturnOnceItsCopyIsDeleted() {
+        FileInfo source = cluster.put(1, "tenant/a", OLD);
+        PutOptions copy = PutOptions.ifAbsent().withVersion(claim("tenant/", "a", "b"));
+        Bucket bucket = cluster.node(1).bucket();
+        cluster.await(bucket.putAsync("tenant/b", OLD, copy));
+        cluster.await(bucket.deleteAsync("tenant/b", DeleteOptions.defaults()));
+        cluster.pass(Duration.ofMinutes(6));
+
+        FileInfo appended = cluster.await(append("tenant/a"));
+
+        assertThat(appended.fileId()).isNotEqualTo(source.fileId());
     }
 
     @ParameterizedTest

@@ -7,8 +7,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.keplerfs.Bucket;
+import io.keplerfs.DeleteOptions;
 import io.keplerfs.FileInfo;
 import io.keplerfs.ForbiddenException;
+import io.keplerfs.IndeterminateException;
 import io.keplerfs.PreconditionFailedException;
 import io.keplerfs.PutOptions;
 import io.keplerfs.UnavailableException;
@@ -275,6 +277,27 @@ class AtomicMoveTest {
         assertThatThrownBy(() -> FILES.bucket.put("b", new byte[] {'a'}, lateCopy))
                 .isInstanceOf(PreconditionFailedException.class);
         assertThat(FILES.keys()).isEmpty();
+    }
+
+    @Test
+    void anOldClaimStaysWhileItsTargetHasNotRefusedTheCopy() throws IOException {
+        crashBefore("join");
+        Intercepted slowTarget = (name, arguments, real) -> {
+            if (name.equals("join")) {
+                throw ForbiddenException.quotaExceeded("the bucket is full", null);
+            } else if (name.equals("delete") && arguments[0].equals("b")) {
+                throw new IndeterminateException(
+                        "no majority has answered in time",
+                        ((DeleteOptions) arguments[1]).version().orElseThrow());
+            }
+            return real.run();
+        };
+        VirtualEnvironment time = new VirtualEnvironment(1, new AtomicLong());
+        time.wallClockAhead = Duration.ofMinutes(6);
+        Path source = new BucketFileSystem("", slowTarget.wrap(FILES.bucket), time).getPath("a");
+
+        assertThatThrownBy(() -> Files.delete(source)).hasMessageContaining("is being moved to b");
+        assertThat(MoveClaim.on(FILES.bucket.find("a").orElseThrow())).isPresent();
     }
 
     @Test

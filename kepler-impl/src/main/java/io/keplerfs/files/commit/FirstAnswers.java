@@ -185,16 +185,15 @@ public record FirstAnswers(HistoryWriter history, CurrentVersionReader versions)
 
     /** Makes the fate of all attempts so far final, which costs a write. Fails as indeterminate if the owners cannot tell it. */
     public CompletableFuture<Boolean> hasHappened(RegisterKey key, VersionId write, Duration timeout) {
-        IndeterminateException unknown = new IndeterminateException(
-                "an earlier attempt may have written version " + write + " of " + ManifestCommitter.name(key)
-                        + ". Read the file to see what it holds",
-                write);
+        String unknown = "an earlier attempt may have written version " + write + " of " + ManifestCommitter.name(key)
+                + ". Read the file to see what it holds";
         return versions.registers()
                 .resolve(key, write, BallotWindow.ANY, timeout)
-                .exceptionallyCompose(Futures.translate(UnavailableException.class, tooFew -> unknown))
+                .exceptionallyCompose(Futures.translate(
+                        UnavailableException.class, tooFew -> new IndeterminateException(unknown, write, tooFew)))
                 .thenCompose(resolved -> versions.find(key, resolved.current(), Optional.of(write))
                         .thenCompose(found -> found.isEmpty() && resolved.fate() == Fate.PERHAPS
-                                ? failedFuture(unknown)
+                                ? failedFuture(new IndeterminateException(unknown, write))
                                 : completedFuture(found.isPresent() || resolved.fate() != Fate.NEVER)));
     }
 }
