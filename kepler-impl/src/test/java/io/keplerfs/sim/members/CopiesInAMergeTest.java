@@ -99,6 +99,24 @@ class CopiesInAMergeTest {
     }
 
     @Test
+    void anOwnerThatJoinsAfterTheMergeLearnsOfIt() {
+        apart.put(large.get(0), "other", "of the large cluster");
+        apart.put(small, "brought", "of the small cluster");
+        VersionId id = VersionId.notBefore(small.clusterMillis(), 1);
+        apart.meet();
+        apart.awaitOne(apart.nodes);
+        WholeNode newcomer = apart.newNode(false);
+        newcomer.start();
+        apart.awaitOne(apart.nodes);
+
+        apart.await(newcomer.cluster().admin().views().drainAllButAsync(List.of(newcomer.id())));
+        apart.until(() -> newcomer.ownership().next().isEmpty()
+                && newcomer.ownership().current().owners().size() == 1);
+
+        assertIsUnknown(send(newcomer, id, Durability.QUORUM));
+    }
+
+    @Test
     void theLedgerOfAFileKeepsOutACopyWhoseClockWasAhead() {
         VersionId id = runAndReplace(Duration.ofHours(5));
         apart.meet();

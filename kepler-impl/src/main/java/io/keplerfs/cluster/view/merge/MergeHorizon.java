@@ -20,7 +20,7 @@ import java.util.function.Supplier;
 /**
  * Keeps the time of the last merge of clusters. An earlier request may have run in the other cluster, and its file may not have arrived
  * yet. So a node that has moved tells that time to the members, until a majority of the owners of every partition has stored it. They pass
- * it on in their promises. Thread-safe.
+ * it on in their promises, and to each new owner that copies their registers. Thread-safe.
  *
  * <pre>
  * MERGED             long time of the cluster, in milliseconds since 1970      answer: empty
@@ -85,6 +85,14 @@ public final class MergeHorizon {
             millis.accumulateAndGet(mergedMillis, Math::max);
             tell(mergedMillis, ConcurrentHashMap.newKeySet());
         }
+    }
+
+    /** Completes when a new owner has stored the time, which it must before it can form a majority without the old owners. */
+    public CompletableFuture<Boolean> passOn(NodeId newOwner) {
+        long mergedMillis = millis.get();
+        return mergedMillis == 0
+                ? CompletableFuture.completedFuture(true)
+                : rpc.ask(newOwner, MessageKind.MERGED.request().int64(mergedMillis), TIMEOUT, answer -> true);
     }
 
     private void tell(long mergedMillis, Set<NodeId> told) {
