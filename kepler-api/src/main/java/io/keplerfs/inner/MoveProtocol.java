@@ -248,7 +248,9 @@ public record MoveProtocol(MoveSteps steps) {
         return isStuck(claim, claimed)
                 .thenCompose(isStuck -> isStuck ? ruleOutCopy(claim) : completedFuture(CopyFate.OPEN))
                 .thenCompose(fate -> switch (fate) {
-                    case MADE -> act(COPIED, claim, claimed, true);
+                    // The copy of a claim that was released meanwhile has been undone.
+                    case MADE ->
+                        isStillOn(claim).thenCompose(isOn -> act(isOn ? COPIED : PENDING, claim, claimed, false));
                     case RULED_OUT, FORGOTTEN -> releaseUnlessArrived(claim, claimed);
                     case OPEN -> completedFuture(PENDING);
                 });

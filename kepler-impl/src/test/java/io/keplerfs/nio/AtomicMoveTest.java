@@ -301,6 +301,25 @@ class AtomicMoveTest {
     }
 
     @Test
+    void theUndoneCopyOfAnOldClaimLeavesItsSource() throws IOException {
+        crashBefore("join");
+        Intercepted releasedMeanwhile = (name, arguments, real) -> {
+            FileInfo source = FILES.bucket.find("a").orElse(null);
+            if (name.equals("join") && source != null && MoveClaim.on(source).isPresent()) {
+                MoveClaim released = MoveClaim.on(source).orElseThrow().released();
+                FILES.bucket.versions().replaceNotes(source, released.addTo(source.notes()), false);
+            }
+            return real.run();
+        };
+        VirtualEnvironment time = new VirtualEnvironment(1, new AtomicLong());
+        time.wallClockAhead = Duration.ofMinutes(6);
+        Path source = new BucketFileSystem("", releasedMeanwhile.wrap(FILES.bucket), time).getPath("a");
+
+        assertThat(Files.readString(source)).isEqualTo("a");
+        assertThat(FILES.keys()).containsExactly("a");
+    }
+
+    @Test
     void aCopyOfAClaimedFileIsNotClaimed() throws IOException {
         crashBefore("join");
         FILES.bucket.copy("a", "c", PutOptions.defaults());
