@@ -49,7 +49,6 @@ public final class RestorePlan {
 
     public static final String REGION = "s3.location";
 
-    /** S3's CreateBucket sets an owner and a region by itself, and an application may set its expiry rules at each start. */
     private static final Set<String> OF_CREATION = Set.of(S3Notes.OWNER, REGION, ExpiryNote.RULES);
 
     private static final Map<String, String> NAMES = Map.ofEntries(
@@ -169,7 +168,7 @@ public final class RestorePlan {
                 && original.expiry().containsAll(found.expiry())
                 && (isResumed || (!hasFiles && found.versioning() == Versioning.OFF))
                 && differingNotes(isResumed ? fresh() : BucketSettings.DEFAULTS, found)
-                        .allMatch(OF_CREATION::contains);
+                        .allMatch(RestorePlan::isOfCreation);
     }
 
     /** The settings of the destination while the files are written. Some {@linkplain #comesLast come later}. */
@@ -315,6 +314,11 @@ public final class RestorePlan {
         return encrypts() ? "" : etag;
     }
 
+    /** S3's CreateBucket sets an owner and a region by itself, and an application may set its expiry rules at each start. */
+    public static boolean isOfCreation(String note) {
+        return OF_CREATION.contains(note) || note.startsWith(ExpiryNote.OF_APPLICATION);
+    }
+
     /** The settings without mirrors, webhooks and the notes that a cluster writes by itself. A backup has only these. */
     public static BucketSettings portable(BucketSettings settings) {
         return only(settings, settings, note -> switch (note) {
@@ -322,7 +326,7 @@ public final class RestorePlan {
             // A user's own note may have one of these two names.
             case ExpiredHistory.NOTE -> ExpiredHistory.of(settings).equals(ExpiredHistory.NONE);
             case "kepler.followers" -> !settings.notes().getOrDefault(note, "").startsWith("{\"format\":");
-            default -> !note.startsWith(ExpiryNote.OF_APPLICATION);
+            default -> true;
         });
     }
 

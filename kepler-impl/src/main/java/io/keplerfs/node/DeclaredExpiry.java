@@ -14,11 +14,14 @@ import org.jspecify.annotations.NullMarked;
  */
 @NullMarked
 record DeclaredExpiry(String application, List<ExpiryRule> rules) {
-    /** Sets the declared rules, and removes those that the application has declared before and no other one declares. */
+    /**
+     * Sets the declared rules, and removes those that the application has declared before. The note of another application keeps no rule,
+     * because that may be this one under an earlier name.
+     */
     BucketSettings applyTo(BucketSettings settings) {
         BucketSettings changed = settings;
         for (ExpiryRule former : setIn(settings)) {
-            if (!rules.contains(former) && !isOfAnother(former, settings)) {
+            if (!rules.contains(former)) {
                 changed = changed.withoutExpiry(former.prefix(), former.kind());
             }
         }
@@ -55,28 +58,18 @@ record DeclaredExpiry(String application, List<ExpiryRule> rules) {
         return new DeclaredExpiry(application, next).applyTo(settings);
     }
 
-    /** A rule that somebody has changed since is no longer the application's. */
+    /** A rule that somebody has changed since is no longer the application's. Its note has the format of the note with all rules. */
     private List<ExpiryRule> setIn(BucketSettings settings) {
-        return listedIn(note(), settings).stream()
+        return BucketSettings.DEFAULTS
+                .withNote(ExpiryNote.RULES, settings.notes().getOrDefault(note(), ""))
+                .expiry()
+                .stream()
                 .filter(settings.expiry()::contains)
                 .toList();
     }
 
-    private boolean isOfAnother(ExpiryRule rule, BucketSettings settings) {
-        return settings.notes().keySet().stream()
-                .filter(note -> note.startsWith(ExpiryNote.OF_APPLICATION) && !note.equals(note()))
-                .anyMatch(note -> listedIn(note, settings).contains(rule));
-    }
-
     private String note() {
         return ExpiryNote.OF_APPLICATION + application;
-    }
-
-    /** The note of an application has the format of the note with all rules. */
-    private static List<ExpiryRule> listedIn(String note, BucketSettings settings) {
-        return BucketSettings.DEFAULTS
-                .withNote(ExpiryNote.RULES, settings.notes().getOrDefault(note, ""))
-                .expiry();
     }
 
     private static boolean isSameTarget(ExpiryRule one, ExpiryRule other) {

@@ -31,19 +31,25 @@ class DeclaredExpiryTest {
     }
 
     @Test
-    void aRuleStaysUntilItsLastApplicationHasDroppedIt() {
-        BucketSettings ofBoth =
-                new DeclaredExpiry("job", List.of(SHORT)).applyTo(shop(SHORT).applyTo(BucketSettings.DEFAULTS));
-        BucketSettings ofJob = shop().applyTo(ofBoth);
+    void aRenamedApplicationStillRemovesItsRule() {
+        BucketSettings renamed =
+                shop(SHORT).applyTo(new DeclaredExpiry("com.shop", List.of(SHORT)).applyTo(BucketSettings.DEFAULTS));
 
-        assertThat(ofJob.expiry()).containsExactly(SHORT);
-        assertThat(new DeclaredExpiry("job", List.of()).applyTo(ofJob)).isEqualTo(BucketSettings.DEFAULTS);
+        assertThat(shop().applyTo(renamed).expiry()).isEmpty();
     }
 
     @Test
-    void aRestoreSeesOnlyTheRules() {
-        assertThat(RestorePlan.portable(shop(SHORT).applyTo(BucketSettings.DEFAULTS)))
-                .isEqualTo(RestorePlan.portable(BucketSettings.DEFAULTS.withExpiry(SHORT)));
+    void aRuleFromABackupStillBelongsToItsApplication() {
+        BucketSettings saved = RestorePlan.portable(shop(SHORT).applyTo(BucketSettings.DEFAULTS));
+
+        assertThat(shop().applyTo(saved).expiry()).isEmpty();
+    }
+
+    @Test
+    void aRestoreTakesTheRulesOfAStartForNoDecisionOfAnOperator() {
+        BucketSettings started = RestorePlan.portable(shop(SHORT).applyTo(BucketSettings.DEFAULTS));
+
+        assertThat(started.notes().keySet()).hasSize(2).allMatch(RestorePlan::isOfCreation);
     }
 
     @Test

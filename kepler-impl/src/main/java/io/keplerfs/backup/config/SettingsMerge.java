@@ -26,9 +26,6 @@ import java.util.TreeMap;
  */
 record SettingsMerge(String bucket, BucketSettings saved, boolean isUnused) {
 
-    /** Creating a bucket over S3 or at the start of an application sets these. */
-    private static final Set<String> OF_CREATION = Set.of(S3Notes.OWNER, RestorePlan.REGION, ExpiryNote.RULES);
-
     /** The settings of S3 that never open or expire a file. */
     private static final Set<String> HARMLESS =
             Set.of(S3Notes.ENCRYPTION, S3Notes.BLOCK, S3Notes.LOCK, RestorePlan.REGION, "s3.tagging");
@@ -37,7 +34,7 @@ record SettingsMerge(String bucket, BucketSettings saved, boolean isUnused) {
         boolean isOff = present.versioning() == BucketSettings.Versioning.OFF;
         boolean isBlank = isUnused
                 && isOff
-                && OF_CREATION.containsAll(RestorePlan.portable(present).notes().keySet());
+                && RestorePlan.portable(present).notes().keySet().stream().allMatch(RestorePlan::isOfCreation);
         Map<String, String> notes = new HashMap<>(present.notes());
         saved.notes().forEach((name, value) -> {
             if (isBlank || isHarmless(name)) {

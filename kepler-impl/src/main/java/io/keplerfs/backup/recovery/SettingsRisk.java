@@ -51,7 +51,7 @@ public record SettingsRisk(String original, BucketSettings backup, String name, 
                 case S3Notes.OWNER, RestorePlan.REGION, S3Notes.ENCRYPTION -> false;
                 case S3Notes.POLICY, S3Notes.ACL -> original.equals(name);
                 case ExpiryNote.RULES -> !bucket.expiry().containsAll(backup.expiry());
-                default -> true;
+                default -> !note.startsWith(ExpiryNote.OF_APPLICATION);
             };
             if (counts && !value.equals(bucket.notes().get(note))) {
                 erased.add(RestorePlan.nameOf(note));
