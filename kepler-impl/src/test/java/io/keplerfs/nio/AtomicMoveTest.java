@@ -301,22 +301,22 @@ class AtomicMoveTest {
     }
 
     @Test
-    void theUndoneCopyOfAnOldClaimLeavesItsSource() throws IOException {
+    void theUndoneCopyOfAnOldClaimDeletesNoSource() throws IOException {
+        FILES.put("c");
         crashBefore("join");
-        Intercepted releasedMeanwhile = (name, arguments, real) -> {
-            FileInfo source = FILES.bucket.find("a").orElse(null);
-            if (name.equals("join") && source != null && MoveClaim.on(source).isPresent()) {
-                MoveClaim released = MoveClaim.on(source).orElseThrow().released();
-                FILES.bucket.versions().replaceNotes(source, released.addTo(source.notes()), false);
+        Intercepted claimedAnew = (name, arguments, real) -> {
+            if (name.equals("join") && arguments[0].equals("b")) {
+                claim("a", "c", 1);
             }
             return real.run();
         };
         VirtualEnvironment time = new VirtualEnvironment(1, new AtomicLong());
         time.wallClockAhead = Duration.ofMinutes(6);
-        Path source = new BucketFileSystem("", releasedMeanwhile.wrap(FILES.bucket), time).getPath("a");
+        Path source = new BucketFileSystem("", claimedAnew.wrap(FILES.bucket), time).getPath("a");
 
-        assertThat(Files.readString(source)).isEqualTo("a");
-        assertThat(FILES.keys()).containsExactly("a");
+        assertThat(Files.notExists(source)).isTrue();
+        assertThat(FILES.keys()).containsExactly("c");
+        assertThat(other.resolve("c")).hasContent("a");
     }
 
     @Test
