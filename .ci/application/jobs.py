@@ -335,21 +335,25 @@ class JoinAndDrain(Job):
 
 @dataclasses.dataclass(frozen=True)
 class Sweep(Job):
-    """A sweep moves files to the trash, while clients put small files at a fixed pace."""
+    """A sweep moves files to the trash, while clients put small files at a fixed pace. Without a sweep, they put for as long as the last one took."""
 
     warm_sides = OWN,
 
     @contextlib.contextmanager
     def stage(self, site, given):
         def measure(name, seconds):
+            nonlocal sweep_seconds
             if name == 'PostgreSQL':
                 bulk_deletes = Calls('DELETE_ALL', jvms=1, threads=1).measure(site, given, name, UNTIL_DONE_SECONDS)
                 return {None: Sample(given.files / FILES_PER_BULK_DELETE / bulk_deletes.value)}
             site.make_room()
             sweep = site.application().ask_first('SWEEP' if name == OWN else 'WITHOUT_SWEEP', site.kepler().port,
-                                                 files=file_set(site, *given), seconds=seconds)
+                                                 files=file_set(site, *given), seconds=sweep_seconds or seconds)
+            if name == OWN:
+                sweep_seconds = sweep['seconds']
             return dict(time=Sample(sweep['seconds']), p99=Sample(p99_millis(sweep['latencyNanos'])))
 
+        sweep_seconds = None
         yield measure
 
 
