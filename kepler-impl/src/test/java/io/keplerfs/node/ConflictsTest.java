@@ -215,8 +215,9 @@ class ConflictsTest {
         FileInfo loser = bucket(1).put("file", new byte[] {1});
         later(loser);
         bucket(0).delete("file", DeleteOptions.defaults().withDurability(Durability.FAST));
-        bucket(1).put("again", new byte[] {1});
         heldUp(0);
+        // Only a put that is over a second later is known to follow the delete.
+        bucket(1).put("again", new byte[] {1});
         heal(0);
         delivered();
 

@@ -201,6 +201,8 @@ class SilentGatewaysTest {
     void aWrappedBucketReadsALockFileWhileAsyncCallsHoldEveryWorker() throws Exception {
         List<Relay> relays = relays(2);
         Bucket wrapped = withDefaultMethods(through(relays).bucket("locks"));
+        // A client asks for the time before its first write, and the relay must fall silent only at the puts.
+        wrapped.put("first", new byte[1]);
         List<CompletableFuture<FileInfo>> puts = occupyWorkers(wrapped, relays);
 
         assertThat(Lease.acquire(wrapped, "job", SHORT).isHeld()).isTrue();
