@@ -80,7 +80,7 @@ public final class Acceptor {
                 : Step.to(promising(row, ballot), look(row, floorMillis));
     }
 
-    private static RegisterRow promising(RegisterRow row, Ballot ballot) {
+    static RegisterRow promising(RegisterRow row, Ballot ballot) {
         return new RegisterRow(row.key(), ballot, row.accepted(), row.value(), row.memory(), row.listedBytes());
     }
 

@@ -294,7 +294,10 @@ public record AcceptorServer(
             return occupied.get();
         }
         if (!value.hasLedger() && olderWrites.isUnaskedRepetition(row, accept.ballot(), base != null, value)) {
-            return Acceptor.Step.to(OlderWrites.afterRepetition(row, accept.ballot()), new RegisterAnswer.Repeated());
+            // With this promise, a late accept gets an ordinary refusal.
+            Ballot above =
+                    new Ballot(accept.ballot().time() + 1, accept.ballot().node());
+            return Acceptor.Step.to(Acceptor.promising(row, above), new RegisterAnswer.Repeated());
         }
         if (hasRoom(row, accept)) {
             byte[] stored = hides.test(accept.key(), value) ? RegisterValue.hide(accept.value()) : accept.value();

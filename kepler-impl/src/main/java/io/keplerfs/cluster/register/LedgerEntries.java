@@ -5,6 +5,7 @@ import io.keplerfs.cluster.register.value.Ledger;
 import io.keplerfs.cluster.register.value.Ledger.Verdict;
 import io.keplerfs.cluster.register.value.RegisterValue;
 import io.keplerfs.cluster.register.value.WriteRequest;
+import io.keplerfs.spi.RegisterKey;
 import io.keplerfs.values.VersionId;
 import java.util.HashMap;
 import java.util.Map;
@@ -86,16 +87,19 @@ final class LedgerEntries {
                 requestOf(one),
                 current,
                 attempts.isNeverChosen,
-                Math.max(
-                        Math.max(historyBeganMillis, mergedMillis),
-                        WriteRequest.recreatedMillis(task.key().bucket())),
+                missedBefore(task.key(), historyBeganMillis, mergedMillis),
                 beganMillis);
     }
 
     /** The verdict that a commit of this request would reach on this value, before it has sent anything. */
-    static Verdict judgeUnsent(WriteRequest request, RegisterValue current, OwnerLookup owners, long nowMillis) {
-        long missedBeforeMillis = Math.max(owners.historyBeganMillis(), owners.mergedMillis());
+    static Verdict judgeUnsent(
+            RegisterKey key, WriteRequest request, RegisterValue current, OwnerLookup owners, long nowMillis) {
+        long missedBeforeMillis = missedBefore(key, owners.historyBeganMillis(), owners.mergedMillis());
         return judge(unsent(request, current), current, false, missedBeforeMillis, nowMillis);
+    }
+
+    private static long missedBefore(RegisterKey key, long historyBeganMillis, long mergedMillis) {
+        return Math.max(Math.max(historyBeganMillis, mergedMillis), WriteRequest.recreatedMillis(key.bucket()));
     }
 
     /** Nothing that the ledger has dropped can be the only copy of a write, however long ago its id was made. */

@@ -39,8 +39,8 @@ import java.util.function.Function;
  */
 public record FirstAnswers(HistoryWriter history, CurrentVersionReader versions) {
     /** Whether a value that was just read has the answer to this request. */
-    public boolean isAnsweredIn(RegisterValue current, VersionId write, Terms terms) {
-        Ledger.Verdict verdict = versions.registers().judge(current, write, terms);
+    public boolean isAnsweredIn(RegisterKey key, RegisterValue current, VersionId write, Terms terms) {
+        Ledger.Verdict verdict = versions.registers().judge(key, current, write, terms);
         return verdict == Ledger.Verdict.DONE || verdict == Ledger.Verdict.REFUSED;
     }
 
@@ -59,7 +59,7 @@ public record FirstAnswers(HistoryWriter history, CurrentVersionReader versions)
         // No copy of this call can arrive. Only a program that uses an id twice has an earlier attempt.
         return versions.summary(key, Consistency.QUORUM, terms.timeout())
                 .exceptionally(unread -> RegisterValue.NONE)
-                .thenCompose(current -> isAnsweredIn(current, write, terms)
+                .thenCompose(current -> isAnsweredIn(key, current, write, terms)
                         ? ask(key, write, terms, failure, refusal.get())
                         : failedFuture(failure));
     }
@@ -97,7 +97,7 @@ public record FirstAnswers(HistoryWriter history, CurrentVersionReader versions)
         return !isKept(write, terms)
                 ? completedFuture(Ledger.Verdict.NEW)
                 : versions.summary(key, Consistency.QUORUM, terms.timeout())
-                        .thenApply(current -> versions.registers().judge(current, write, terms));
+                        .thenApply(current -> versions.registers().judge(key, current, write, terms));
     }
 
     private CompletableFuture<ChangeResult.Done> ask(

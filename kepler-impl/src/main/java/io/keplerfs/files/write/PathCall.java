@@ -132,7 +132,7 @@ final class PathCall {
         return paths.files()
                 .versions()
                 .newest(register, call.left())
-                .thenCompose(current -> paths.files().answers().isAnsweredIn(current, id, terms())
+                .thenCompose(current -> paths.files().answers().isAnsweredIn(register, current, id, terms())
                         ? this.<Boolean>decline("an earlier attempt of the request was answered")
                         : requireReady(current, wasKept, beganMillis)
                                 .thenCompose(file -> replaced.thenCompose(target -> attempt(current, file, target))))

@@ -117,12 +117,6 @@ public final class OlderWrites {
                 && remembers(row, value.id());
     }
 
-    /** The row after its owner has refused such a repetition. It promises a higher ballot, so a late accept gets an ordinary refusal. */
-    public static RegisterRow afterRepetition(RegisterRow row, Ballot ballot) {
-        Ballot above = new Ballot(ballot.time() + 1, ballot.node());
-        return new RegisterRow(row.key(), above, row.accepted(), row.value(), row.memory(), row.listedBytes());
-    }
-
     /** Whether the write is in the memory. */
     public synchronized boolean hasDropped(RegisterKey key, VersionId write) {
         Dropped dropped = writes.get(write);
