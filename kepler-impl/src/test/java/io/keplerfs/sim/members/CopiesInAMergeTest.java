@@ -8,6 +8,8 @@ import io.keplerfs.IndeterminateException;
 import io.keplerfs.PutOptions;
 import io.keplerfs.base.async.ClientRequest;
 import io.keplerfs.base.async.Patience;
+import io.keplerfs.cluster.rpc.MessageKind;
+import io.keplerfs.sim.SimNetwork.Courier;
 import io.keplerfs.sim.whole.ClustersApart;
 import io.keplerfs.sim.whole.WholeNode;
 import io.keplerfs.sim.whole.World;
@@ -109,9 +111,45 @@ class CopiesInAMergeTest {
         newcomer.start();
         apart.awaitOne(apart.nodes);
 
-        apart.await(newcomer.cluster().admin().views().drainAllButAsync(List.of(newcomer.id())));
-        apart.until(() -> newcomer.ownership().next().isEmpty()
-                && newcomer.ownership().current().owners().size() == 1);
+        shrinkTo(newcomer);
+
+        assertIsUnknown(send(newcomer, id, Durability.QUORUM));
+    }
+
+    private void shrinkTo(WholeNode owner) {
+        apart.await(owner.cluster().admin().views().drainAllButAsync(List.of(owner.id())));
+        apart.until(() -> owner.ownership().next().isEmpty()
+                && owner.ownership().current().owners().size() == 1);
+    }
+
+    private void loseOfSmall(MessageKind... lost) {
+        apart.world.network().courier((from, to, kind) -> {
+            boolean isOfSmall = from.equals(small.id()) || to.equals(small.id());
+            return isOfSmall && List.of(lost).contains(kind) ? Courier.LOST : 0;
+        });
+    }
+
+    @Test
+    void aNodeThatHasMissedAMoveStillAnnouncesItsMergeToTheNewOwner() {
+        apart.put(large.get(0), "other", "of the large cluster");
+        apart.put(small, "brought", "of the small cluster");
+        VersionId id = VersionId.notBefore(small.clusterMillis(), 1);
+        loseOfSmall(MessageKind.MERGED);
+        apart.meet();
+        apart.awaitOne(apart.nodes);
+        shrinkTo(large.get(0));
+        apart.pass(Duration.ofMinutes(1));
+        loseOfSmall(MessageKind.MERGED, MessageKind.VIEW_OFFER);
+        WholeNode newcomer = apart.newNode(false);
+        newcomer.start();
+        apart.until(() -> newcomer.ownership() != null
+                && newcomer.ownership().current().owners().contains(newcomer.id()));
+        shrinkTo(newcomer);
+
+        loseOfSmall(MessageKind.VIEW_OFFER);
+        apart.pass(Duration.ofSeconds(10));
+        loseOfSmall();
+        apart.until(() -> !small.isAnnouncingMerge());
 
         assertIsUnknown(send(newcomer, id, Durability.QUORUM));
     }

@@ -14,6 +14,7 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.LongSupplier;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 
@@ -22,8 +23,10 @@ import java.util.function.Supplier;
  * yet. So a node that has moved tells that time to the members, until a majority of the owners of every partition has stored it. They pass
  * it on in their promises, and to each new owner that copies their registers. Thread-safe.
  *
+ * <p>A member in a later stage may have handed its registers over already. So it counts only once the announcing node knows that stage.
+ *
  * <pre>
- * MERGED             long time of the cluster, in milliseconds since 1970      answer: empty
+ * MERGED             long time of the cluster, in milliseconds since 1970      answer: long stage of the member
  * setting "merged"   the same
  * </pre>
  */
@@ -35,6 +38,7 @@ public final class MergeHorizon {
     private final Loop loop;
     private final Rpc rpc;
     private final Store store;
+    private final LongSupplier stage;
     private final Supplier<Set<NodeId>> members;
     private final Predicate<Set<NodeId>> areEnough;
     private final AtomicLong millis = new AtomicLong();
@@ -47,15 +51,23 @@ public final class MergeHorizon {
 
     /** @param areEnough whether these nodes are a majority of the owners of every partition */
     public MergeHorizon(
-            Loop loop, Rpc rpc, Store store, Supplier<Set<NodeId>> members, Predicate<Set<NodeId>> areEnough) {
+            Loop loop,
+            Rpc rpc,
+            Store store,
+            LongSupplier stage,
+            Supplier<Set<NodeId>> members,
+            Predicate<Set<NodeId>> areEnough) {
         this.loop = loop;
         this.rpc = rpc;
         this.store = store;
+        this.stage = stage;
         this.members = members;
         this.areEnough = areEnough;
         rpc.answer(
                 MessageKind.MERGED,
-                (from, head, body) -> raise(head.int64()).thenApply(stored -> new WireWriter().toMessage()));
+                (from, head, body) -> raise(head.int64())
+                        .thenApply(stored ->
+                                new WireWriter().int64(stage.getAsLong()).toMessage()));
     }
 
     /** Reads what earlier runs have stored. Call it once, and not on the loop. */
@@ -101,7 +113,11 @@ public final class MergeHorizon {
         WireWriter message = MessageKind.MERGED.request().int64(mergedMillis);
         CompletableFuture<?> asked = Futures.all(
                 untold,
-                member -> rpc.ask(member, message, TIMEOUT, answer -> told.add(member))
+                member -> rpc.ask(
+                                member,
+                                message,
+                                TIMEOUT,
+                                answer -> answer.int64() <= stage.getAsLong() && told.add(member))
                         .exceptionally(silent -> false));
         loop.when(asked, (done, never) -> {
             if (areEnough.test(told)) {
