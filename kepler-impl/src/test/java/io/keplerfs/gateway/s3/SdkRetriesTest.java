@@ -127,9 +127,29 @@ class SdkRetriesTest {
         copy.apply(3).isError(S3Error.NO_SUCH_KEY);
         putLater(0);
 
-        assertThat(copy.apply(1).text()).contains("<Error>");
+        assertThat(copy.apply(1).status()).isIn(404, 500);
+        copy.apply(4).isError(S3Error.NO_SUCH_KEY);
 
         ANN.get(file).send().isError(S3Error.NO_SUCH_KEY);
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void aCopyKeepsItsFirstRefusalIfItsSourceGivesAnother(boolean isMissingFirst) {
+        IntFunction<S3Answer> copy = attempt -> send(
+                ANN.put(file)
+                        .header("x-amz-copy-source", bucket + "/source")
+                        .header("x-amz-copy-source-if-match", "\"other\""),
+                call,
+                attempt);
+        S3Error first = isMissingFirst ? S3Error.NO_SUCH_KEY : S3Error.PRECONDITION_FAILED;
+        Runnable remove = () -> ANN.delete(bucket + "/source").send().hasStatus(204);
+        Runnable create = () -> putLater(0);
+        (isMissingFirst ? remove : create).run();
+        copy.apply(1).isError(first);
+        (isMissingFirst ? create : remove).run();
+
+        copy.apply(2).isError(first);
     }
 
     /** The first attempt rewrites the object, after which a copy could share its bytes. */

@@ -9,9 +9,9 @@ import io.keplerfs.Bucket;
 import io.keplerfs.DeleteOptions;
 import io.keplerfs.IndeterminateException;
 import io.keplerfs.KeplerCluster;
-import io.keplerfs.NotFoundException;
-import io.keplerfs.PreconditionFailedException;
+import io.keplerfs.KeplerException;
 import io.keplerfs.PutOptions;
+import io.keplerfs.UnavailableException;
 import io.keplerfs.base.async.ClientRequest;
 import io.keplerfs.base.async.Futures;
 import io.keplerfs.base.ids.EarlierAttempts;
@@ -123,23 +123,33 @@ public record Invocation(Call call, String key, String step) {
     }
 
     /**
-     * Has the file keep a refusal as the outcome of this write, so that no delayed attempt makes it. No version has this etag, so the
-     * delete changes nothing else. Completes with false if an earlier attempt has happened.
+     * Has the file keep a refusal as the outcome of this write, so that no delayed attempt makes it. Completes with the refusal that counts,
+     * which is that of an earlier attempt if there is one. Empty if an earlier attempt has happened.
      */
-    public CompletableFuture<Boolean> refuse() {
+    public CompletableFuture<Optional<KeplerException>> refuse(KeplerException refusal) {
         VersionId attempt = newId().orElse(null);
         if (attempt == null) {
-            return completedFuture(true);
+            return completedFuture(Optional.of(refusal));
         }
-        DeleteOptions refused = DeleteOptions.ifMatch(VersionId.NONE.toString());
+        DeleteOptions write = DeleteOptions.defaults();
         return earlier(attempt)
                 .thenCompose(found -> RepeatedWrite.delete(
                         this,
-                        found.map(refused::retryOf).orElseGet(() -> refused.withVersion(attempt)),
-                        options -> bucketFor(call, options.version()).deleteAsync(key, options)))
-                .thenApply(existed -> false)
-                .exceptionallyCompose(Futures.fallback(PreconditionFailedException.class, true))
-                .exceptionallyCompose(Futures.fallback(NotFoundException.class, true));
+                        found.map(write::retryOf).orElseGet(() -> write.withVersion(attempt)),
+                        options -> refuse(options, refusal)));
+    }
+
+    private CompletableFuture<Optional<KeplerException>> refuse(DeleteOptions write, KeplerException refusal) {
+        if (!(bucketFor(call, write.version()) instanceof EarlierAttempts bucket)) {
+            return completedFuture(Optional.of(refusal));
+        }
+        return bucket.refuseAsync(key, write, refusal)
+                .thenApply(done -> Optional.<KeplerException>empty())
+                .exceptionallyCompose(Futures.recover(
+                        KeplerException.class,
+                        kept -> kept instanceof IndeterminateException || kept instanceof UnavailableException
+                                ? failedFuture(kept)
+                                : completedFuture(Optional.of(kept))));
     }
 
     /** Makes a change that has no options for an id, such as the creation of a bucket. A retry gets the outcome of an earlier attempt. */

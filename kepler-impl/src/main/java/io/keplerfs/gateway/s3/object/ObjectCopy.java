@@ -3,9 +3,13 @@ package io.keplerfs.gateway.s3.object;
 import static java.util.concurrent.CompletableFuture.failedFuture;
 
 import io.keplerfs.FileInfo;
+import io.keplerfs.ForbiddenException;
+import io.keplerfs.InvalidRequestException;
+import io.keplerfs.KeplerException;
 import io.keplerfs.NotFoundException;
 import io.keplerfs.Notes;
 import io.keplerfs.Piece;
+import io.keplerfs.PreconditionFailedException;
 import io.keplerfs.PutOptions;
 import io.keplerfs.gateway.s3.call.Call;
 import io.keplerfs.gateway.s3.call.Invocation;
@@ -80,12 +84,38 @@ public final class ObjectCopy {
         if (refused.error().status() >= S3Error.INTERNAL_ERROR.status()) {
             return failedFuture(tried.any() ? notRepeatable() : refused);
         }
+        KeplerException own = asOutcome(refused);
+        // A join that has missed its source is not the outcome of its copy, which goes on as a rewrite.
         return Invocation.of(call, JOIN)
-                .refuse()
-                .thenCompose(isRefused -> isRefused
-                        ? Invocation.of(call, NewObject.PUT).refuse()
-                        : CompletableFuture.completedFuture(false))
-                .thenCompose(isRefused -> failedFuture(isRefused ? refused : notRepeatable()));
+                .refuse(own)
+                .thenCompose(ofJoin -> ofJoin.map(kept -> kept instanceof NotFoundException ? own : kept)
+                        .map(Invocation.of(call, NewObject.PUT)::refuse)
+                        .orElseGet(() -> CompletableFuture.completedFuture(ofJoin)))
+                .thenCompose(first ->
+                        failedFuture(first.map(kept -> asAnswer(kept, refused)).orElseGet(ObjectCopy::notRepeatable)));
+    }
+
+    /** A ledger keeps only the kind of a refusal, which tells its status. */
+    private static KeplerException asOutcome(S3Exception refused) {
+        return switch (refused.error().status()) {
+            case 403 -> new ForbiddenException(refused.getMessage());
+            case 404 -> new NotFoundException(refused.getMessage());
+            case 412 -> new PreconditionFailedException(refused.getMessage());
+            default -> new InvalidRequestException(refused.getMessage());
+        };
+    }
+
+    /** The refusal of this attempt has more details, if it has the status of the first one. */
+    private static S3Exception asAnswer(KeplerException first, S3Exception own) {
+        S3Exception answer = first instanceof NotFoundException
+                ? missedBefore()
+                : Failures.explain(first).orElseThrow();
+        return answer.error().status() == own.error().status() ? own : answer;
+    }
+
+    private static S3Exception missedBefore() {
+        return S3Error.NO_SUCH_KEY.because(
+                "an earlier attempt of this copy was refused, because an object did not exist");
     }
 
     /** A refusal would deny a copy that may exist, and a write of another kind would make it again. */
@@ -144,7 +174,7 @@ public final class ObjectCopy {
         Encryption encryption = shared.orElse(target.encryption());
         CompletableFuture<Written> written = call.exchange()
                 .join(0, () -> shared.isPresent() ? joinOrRewrite(encryption) : rewrite())
-                .exceptionallyCompose(Failures.on(NotFoundException.class, this::explain));
+                .exceptionallyCompose(Failures.on(NotFoundException.class, gone -> explain(gone, tried)));
         call.exchange()
                 .answerWhenDone(
                         encryption, call.onEventLoop(written).thenApply(copy -> reply(copy.file, copy.encryption)));
@@ -219,12 +249,12 @@ public final class ObjectCopy {
                 .thenApply(copy -> new Written(copy, target.encryption()));
     }
 
-    private CompletableFuture<Written> explain(NotFoundException gone) {
+    private CompletableFuture<Written> explain(NotFoundException gone, Tried tried) {
         return call.bucket()
                 .findAsync(request.key())
                 .thenCompose(present -> conditions.onlyIfPresent() && present.isEmpty()
                         ? failedFuture(Writes.nothingToMatch())
-                        : CopySource.replaced(gone));
+                        : tried.rewrite ? failedFuture(missedBefore()) : CopySource.replaced(gone));
     }
 
     private Reply reply(FileInfo copy, Encryption encryption) {
