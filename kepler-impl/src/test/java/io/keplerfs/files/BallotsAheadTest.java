@@ -17,6 +17,7 @@ import io.keplerfs.base.expiry.TimedVersions;
 import io.keplerfs.base.ids.InvocationIds;
 import io.keplerfs.base.wire.FormatLevel;
 import io.keplerfs.cluster.register.value.HybridClock;
+import io.keplerfs.cluster.rpc.MessageKind;
 import io.keplerfs.spi.RegisterKey;
 import io.keplerfs.values.VersionId;
 import java.time.Duration;
@@ -138,6 +139,28 @@ class BallotsAheadTest {
         cluster.network.heal();
 
         assertFastWriteIsCurrentWithoutConflict(cluster);
+    }
+
+    /** As a first value with that ballot, it would hide the later put. */
+    @Test
+    void anAbandonedPutDoesNotReplaceALaterOne() {
+        VirtualCluster cluster = new VirtualCluster(3, FormatLevel.NEWEST);
+        cluster.pass(Duration.ofSeconds(100));
+        cluster.node(1).restart();
+        cluster.pass(Duration.ofSeconds(5));
+        cluster.network.courier((from, to, kind) ->
+                kind == MessageKind.ACCEPT && from.equals(cluster.node(1).id()) ? 1000 : 0);
+        long givesUpMillis = cluster.millis() + 200;
+        Patience caller = () -> cluster.millis() > givesUpMillis;
+        var unused = caller.bind(cluster.node(1).cluster)
+                .bucket(VirtualCluster.BUCKET)
+                .putAsync(KEY, new byte[] {1}, PutOptions.defaults());
+        cluster.pass(Duration.ofMillis(300));
+
+        cluster.put(2, KEY, new byte[] {2});
+        cluster.pass(Duration.ofSeconds(5));
+
+        assertThat(cluster.get(1, KEY)).containsExactly(2);
     }
 
     /** The horizon of a value from format level 6 is at its ballot. */
