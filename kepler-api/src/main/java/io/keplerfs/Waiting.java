@@ -158,7 +158,7 @@ public final class Waiting {
         } else if (cause instanceof PreconditionFailedException failed) {
             return new PreconditionFailedException(message, failed.storedToken(), cause);
         } else if (cause instanceof IndeterminateException maybe) {
-            return new IndeterminateException(message, maybe.version(), cause);
+            return maybe.again();
         } else if (cause instanceof UnavailableException unavailable) {
             return unavailable.again();
         } else if (cause instanceof ForbiddenException forbidden) {

@@ -74,6 +74,14 @@ public record MoveClaim(
         return replaced.equals(VersionId.NONE);
     }
 
+    /** Whether the copy of this claim came too late, which a target that came and went lets happen. Its inherited notes tell. */
+    boolean isVoidIn(FileInfo copy) {
+        return createsTarget()
+                && in(copy.notes())
+                        .filter(noted -> noted.source.equals(source) && !(noted.isOpen && noted.id.equals(id)))
+                        .isPresent();
+    }
+
     /** Whether the two claims differ at most in their mover. The condition on the target lets only one of them make its copy. */
     boolean isSameMoveAs(MoveClaim other) {
         return sourceKey.equals(other.sourceKey)

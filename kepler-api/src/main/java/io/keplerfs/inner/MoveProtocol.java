@@ -134,8 +134,12 @@ public record MoveProtocol(MoveSteps steps) {
 
     /** Releases the claim if no copy exists, or will. */
     private CompletableFuture<MoveState> copyAsMover(MoveClaim claim, FileInfo claimed, PutOptions options) {
-        return copyInTurn(claim, options, 1)
-                .thenCompose(isCopied -> isCopied ? completedFuture(COPIED) : releaseUnlessArrived(claim, claimed))
+        return copyInTurn(claim, options, 1, Optional.empty())
+                .thenCompose(state -> switch (state) {
+                    case COPIED -> completedFuture(COPIED);
+                    case PENDING -> releaseUnlessArrived(claim, claimed);
+                    case LOST, BLOCKED -> giveUp(claim, claimed);
+                })
                 .exceptionallyCompose(onOutcome(failure -> {
                     if (failure instanceof PreconditionFailedException || failure instanceof NotFoundException) {
                         return giveUp(claim, claimed);
@@ -144,14 +148,22 @@ public record MoveProtocol(MoveSteps steps) {
                     } else if (isOutage(failure)) {
                         return failedFuture(failure);
                     }
-                    // Whoever met the claim may have had the right or the room that the mover lacks.
-                    return release(claim, claimed)
-                            .thenCompose(sent -> isStillOn(claim))
-                            .thenCompose(isOn -> isOn
-                                    ? failedFuture(new IndeterminateException(
-                                            String.valueOf(failure.getMessage()), claim.id(), failure))
-                                    : copiedOr(failure, claim));
+                    return cancelAfter(failure, claim, claimed);
                 }));
+    }
+
+    /** Whoever has met the claim may have the right or the room that the mover lacks, and may be sending the copy right now. */
+    private CompletableFuture<MoveState> cancelAfter(KeplerException refusal, MoveClaim claim, FileInfo claimed) {
+        IndeterminateException open =
+                new IndeterminateException(String.valueOf(refusal.getMessage()), claim.id(), refusal);
+        return ruleOutCopy(claim).thenCompose(fate -> switch (fate) {
+            case MADE -> copiedOr(refusal, claim);
+            case OPEN -> failedFuture(open);
+            case RULED_OUT, FORGOTTEN, DENIED ->
+                release(claim, claimed)
+                        .thenCompose(sent -> isStillOn(claim))
+                        .thenCompose(isOn -> isOn ? failedFuture(open) : copiedOr(refusal, claim));
+        });
     }
 
     private CompletableFuture<MoveState> copiedOr(KeplerException failure, MoveClaim claim) {
@@ -233,8 +245,7 @@ public record MoveProtocol(MoveSteps steps) {
     }
 
     private CompletableFuture<MoveState> help(MoveClaim claim, FileInfo claimed, PutOptions condition) {
-        return copyInTurn(claim, condition.retryOf(claim.id()), 1)
-                .thenApply(isCopied -> isCopied ? COPIED : PENDING)
+        return copyInTurn(claim, condition.retryOf(claim.id()), 1, Optional.empty())
                 .exceptionallyCompose(onOutcome(failure -> stateOf(claim)))
                 .thenCompose(
                         state -> state == PENDING ? cancelIfStuck(claim, claimed) : act(state, claim, claimed, false));
@@ -252,7 +263,7 @@ public record MoveProtocol(MoveSteps steps) {
                     case MADE ->
                         isStillOn(claim).thenCompose(isOn -> act(isOn ? COPIED : PENDING, claim, claimed, false));
                     case RULED_OUT, FORGOTTEN -> releaseUnlessArrived(claim, claimed);
-                    case OPEN -> completedFuture(PENDING);
+                    case OPEN, DENIED -> completedFuture(PENDING);
                 });
     }
 
@@ -289,48 +300,70 @@ public record MoveProtocol(MoveSteps steps) {
                 .exceptionallyCompose(onOutcome(goneOrLeft -> completedFuture(false)));
     }
 
-    /** As {@link #copy}, but after the moves that keep the copy from its target. */
-    private CompletableFuture<Boolean> copyInTurn(MoveClaim claim, PutOptions options, int attempt) {
-        return steps.untilKnown(options, sent -> copy(claim, sent)).exceptionallyCompose(onOutcome(failure -> {
-            if (!(failure instanceof PreconditionFailedException)
-                    || claim.createsTarget()
-                    || attempt == MOST_COPY_ATTEMPTS) {
-                return failedFuture(failure);
-            }
-            return clearWay(claim, new LinkedHashMap<>())
-                    .thenCompose(isClear -> isClear ? isStillOn(claim) : completedFuture(false))
-                    .thenCompose(goesOn -> goesOn
-                            ? copyInTurn(claim, options.retryOf(claim.id()), attempt + 1)
-                            : failedFuture(failure));
-        }));
+    /**
+     * As {@link #copy}, but after the moves that keep the copy from its target. Completes with {@code PENDING} if the copy is undone. If
+     * the target was free before and after a refusal, the id is ruled out, and the claim is {@code BLOCKED} for good.
+     *
+     * @param free the notes of the target, if it was free before this attempt. A claim that came and went has changed them
+     */
+    private CompletableFuture<MoveState> copyInTurn(
+            MoveClaim claim, PutOptions options, int attempt, Optional<Notes> free) {
+        return steps.untilKnown(options, sent -> copy(claim, sent))
+                .thenApply(isCopied -> isCopied ? COPIED : PENDING)
+                .exceptionallyCompose(onOutcome(failure -> {
+                    if (!(failure instanceof PreconditionFailedException)
+                            || (claim.createsTarget() && !options.isRetry())
+                            || attempt == MOST_COPY_ATTEMPTS) {
+                        return failedFuture(failure);
+                    }
+                    return steps.find(claim.targetKey()).thenCompose(target -> {
+                        MoveState state = MoveState.of(claim, target);
+                        Optional<Notes> freeNow = target.flatMap(MoveClaim::on).isPresent()
+                                ? Optional.empty()
+                                : Optional.of(target.map(FileInfo::notes).orElse(Notes.NONE));
+                        if (state != PENDING) {
+                            return completedFuture(state);
+                        } else if (freeNow.isPresent() && freeNow.equals(free)) {
+                            return completedFuture(MoveState.BLOCKED);
+                        }
+                        return (freeNow.isPresent()
+                                        ? completedFuture(true)
+                                        : clearWay(claim, target, new LinkedHashMap<>()))
+                                .thenCompose(isClear -> isClear ? isStillOn(claim) : completedFuture(false))
+                                .thenCompose(goesOn -> goesOn
+                                        ? copyInTurn(claim, options.retryOf(claim.id()), attempt + 1, freeNow)
+                                        : failedFuture(failure));
+                    });
+                }));
     }
 
     /**
      * Ends one of the moves for which a refused copy waits. Completes with whether that copy is worth another attempt.
      *
+     * @param target that of the last claim, if it is still the version that this replaces
      * @param awaited the claims that were followed from target to target up to the last one, with their sources
      */
-    private CompletableFuture<Boolean> clearWay(MoveClaim last, Map<MoveClaim, FileInfo> awaited) {
-        return find(last.targetKey(), last.replaced()).thenCompose(target -> {
-            Optional<MoveClaim> next = target.flatMap(MoveClaim::on);
-            if (next.isEmpty()) {
-                return awaited.isEmpty() ? completedFuture(target.isPresent()) : end(last, awaited, last.condition());
-            } else if (awaited.putIfAbsent(next.get(), target.orElseThrow()) == null) {
-                return clearWay(next.get(), awaited);
-            }
-            List<MoveClaim> ring = awaited.keySet().stream()
-                    .dropWhile(beforeRing -> !beforeRing.equals(next.get()))
-                    .toList();
-            MoveClaim first = Collections.min(
-                    ring, Comparator.comparing(claim -> claim.id().toString()));
-            // In a ring of two, the overtaken copy needs the source of the first move, which stays claimed.
-            return (ring.size() > 2
-                            ? ruleOutCopy(ring.get((ring.indexOf(first) + 1) % ring.size()))
-                            : completedFuture(CopyFate.RULED_OUT))
-                    .thenCompose(fate -> fate == CopyFate.RULED_OUT || fate == CopyFate.MADE
-                            ? end(first, awaited, first.conditionInRing())
-                            : completedFuture(false));
-        });
+    private CompletableFuture<Boolean> clearWay(
+            MoveClaim last, Optional<FileInfo> target, Map<MoveClaim, FileInfo> awaited) {
+        Optional<MoveClaim> next = target.flatMap(MoveClaim::on);
+        if (next.isEmpty()) {
+            return end(last, awaited, last.condition());
+        } else if (awaited.putIfAbsent(next.get(), target.orElseThrow()) == null) {
+            return find(next.get().targetKey(), next.get().replaced())
+                    .thenCompose(further -> clearWay(next.get(), further, awaited));
+        }
+        List<MoveClaim> ring = awaited.keySet().stream()
+                .dropWhile(beforeRing -> !beforeRing.equals(next.get()))
+                .toList();
+        MoveClaim first =
+                Collections.min(ring, Comparator.comparing(claim -> claim.id().toString()));
+        // In a ring of two, the overtaken copy needs the source of the first move, which stays claimed.
+        return (ring.size() > 2
+                        ? ruleOutCopy(ring.get((ring.indexOf(first) + 1) % ring.size()))
+                        : completedFuture(CopyFate.RULED_OUT))
+                .thenCompose(fate -> fate == CopyFate.RULED_OUT || fate == CopyFate.MADE
+                        ? end(first, awaited, first.conditionInRing())
+                        : completedFuture(false));
     }
 
     /** What the owners of a target tell about the copy of a claim. */
@@ -340,7 +373,9 @@ public record MoveProtocol(MoveSteps steps) {
         /** They no longer know, so they let no attempt run. */
         FORGOTTEN,
         /** They have not answered, so it may still arrive. */
-        OPEN
+        OPEN,
+        /** This caller may not write the target, so it cannot ask them. */
+        DENIED
     }
 
     /**
@@ -354,20 +389,21 @@ public record MoveProtocol(MoveSteps steps) {
                 .exceptionallyCompose(onOutcome(failure -> {
                     if (failure instanceof IndeterminateException) {
                         return fateInDoubt(claim);
+                    } else if (isOutage(failure)) {
+                        return completedFuture(CopyFate.OPEN);
                     }
                     boolean isRefused =
                             failure instanceof PreconditionFailedException || failure instanceof NotFoundException;
-                    return completedFuture(isRefused ? CopyFate.RULED_OUT : CopyFate.OPEN);
+                    return completedFuture(isRefused ? CopyFate.RULED_OUT : CopyFate.DENIED);
                 }));
     }
 
-    /** A write is also indeterminate after a timeout, so only the question tells whether the owners have forgotten the copy. */
+    /** The question may still find a copy whose details are gone. A timeout is no answer, although it is indeterminate too. */
     private CompletableFuture<CopyFate> fateInDoubt(MoveClaim claim) {
         return steps.hasHappened(claim.targetKey(), claim.id())
                 .thenApply(isCopied -> isCopied ? CopyFate.MADE : CopyFate.OPEN)
                 .exceptionallyCompose(onOutcome(failure -> {
-                    boolean isAnswer = failure instanceof IndeterminateException
-                            && !(failure.getCause() instanceof UnavailableException);
+                    boolean isAnswer = failure instanceof IndeterminateException doubt && doubt.isForgotten();
                     return completedFuture(isAnswer ? CopyFate.FORGOTTEN : CopyFate.OPEN);
                 }));
     }
@@ -382,20 +418,31 @@ public record MoveProtocol(MoveSteps steps) {
     /** Completes with false if the copy came too late, and is undone. */
     private CompletableFuture<Boolean> copy(MoveClaim claim, PutOptions options) {
         return steps.copy(claim, options).thenCompose(copy -> {
-            // A target that came and went lets the copy of a released claim pass. Its inherited notes tell.
-            boolean isVoid = claim.createsTarget()
-                    && MoveClaim.in(copy.notes())
-                            .filter(noted -> noted.source().equals(claim.source()) && !noted.equals(claim))
-                            .isPresent();
-            return isVoid ? delete(claim.targetKey(), claim.id()).thenApply(undone -> false) : completedFuture(true);
+            if (claim.isVoidIn(copy)) {
+                return delete(claim.targetKey(), claim.id()).thenApply(undone -> false);
+            }
+            // The answer to a retry lacks the notes of a copy that is gone.
+            return MoveClaim.behind(copy).isPresent() ? completedFuture(true) : cannotBeVoid(claim);
         });
     }
 
     /** Asks the target, or else its owners. */
     public CompletableFuture<Boolean> wasCopied(MoveClaim claim) {
         return stateOf(claim)
-                .thenCompose(state ->
-                        state == COPIED ? completedFuture(true) : steps.hasHappened(claim.targetKey(), claim.id()));
+                .thenCompose(state -> state == COPIED
+                        ? completedFuture(true)
+                        : steps.hasHappened(claim.targetKey(), claim.id())
+                                .thenCompose(isMade -> isMade ? cannotBeVoid(claim) : completedFuture(false)));
+    }
+
+    /** The owners also remember a copy that was undone. Its source then has a later claim, and is the only one with the content. */
+    private CompletableFuture<Boolean> cannotBeVoid(MoveClaim claim) {
+        return !claim.createsTarget()
+                ? completedFuture(true)
+                : find(claim.sourceKey(), claim.source())
+                        .thenApply(source -> source.flatMap(MoveClaim::everOn)
+                                .filter(later -> !later.id().equals(claim.id()))
+                                .isEmpty());
     }
 
     private CompletableFuture<MoveState> stateOf(MoveClaim claim) {

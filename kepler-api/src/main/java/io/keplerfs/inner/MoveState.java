@@ -15,7 +15,8 @@ import java.util.Optional;
  * is anything else                   BLOCKED   releases the claim     releases the claim
  * </pre>
  *
- * <p>The mover succeeds only in the first row. A rival is a mover that has taken this claim over, or whose claim this one has taken over.
+ * <p>The mover succeeds only in the first row. A copy that is {@linkplain MoveClaim#isVoidIn void} belongs in the last.
+ * A rival is a mover that has taken this claim over, or whose claim this one has taken over.
  */
 enum MoveState {
     COPIED,
@@ -32,7 +33,7 @@ enum MoveState {
     static MoveState of(MoveClaim claim, Optional<FileInfo> target) {
         VersionId version = target.map(FileInfo::version).orElse(VersionId.NONE);
         if (version.equals(claim.id())) {
-            return COPIED;
+            return target.filter(claim::isVoidIn).isPresent() ? BLOCKED : COPIED;
         } else if (target.flatMap(MoveClaim::behind).filter(claim::isSameMoveAs).isPresent()) {
             return LOST;
         }

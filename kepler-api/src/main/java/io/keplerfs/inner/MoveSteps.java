@@ -29,7 +29,10 @@ public interface MoveSteps {
 
     CompletableFuture<Boolean> delete(String key, DeleteOptions options);
 
-    /** Asks the owners whether a write has happened, even if it was replaced since. Fails as indeterminate if they cannot tell. */
+    /**
+     * Asks the owners whether a write has happened, even if it was replaced since. Fails as indeterminate if they cannot tell, which is
+     * {@linkplain io.keplerfs.IndeterminateException#isForgotten forgotten} only if they have answered.
+     */
     CompletableFuture<Boolean> hasHappened(String key, VersionId write);
 
     /** Repeats a write under its id while its outcome is unknown. */

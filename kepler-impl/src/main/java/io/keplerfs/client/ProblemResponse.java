@@ -167,8 +167,10 @@ record ProblemResponse(boolean fromGateway, String type, String detail) {
             return new CorruptFileException(message);
         }
         if (response.code() >= 500 && request.write().isPresent()) {
-            return new IndeterminateException(
-                    message, version(response, request.write().get()));
+            VersionId write = version(response, request.write().get());
+            return "true".equals(response.header("X-Kepler-Forgotten"))
+                    ? IndeterminateException.forgotten(message, write)
+                    : new IndeterminateException(message, write);
         }
         return new UnavailableException(message, lacksRoute() ? new UnsupportedOperationException(detail) : null);
     }

@@ -11,10 +11,17 @@ import io.keplerfs.DeleteOptions;
 import io.keplerfs.FileInfo;
 import io.keplerfs.ForbiddenException;
 import io.keplerfs.IndeterminateException;
+import io.keplerfs.Piece;
 import io.keplerfs.PreconditionFailedException;
 import io.keplerfs.PutOptions;
 import io.keplerfs.UnavailableException;
+import io.keplerfs.admin.ClusterAdmin;
+import io.keplerfs.admin.Quota;
+import io.keplerfs.admin.Quotas;
 import io.keplerfs.inner.MoveClaim;
+import io.keplerfs.nio.protocol.AtomicMoves;
+import io.keplerfs.nio.protocol.Environment;
+import io.keplerfs.nio.protocol.Repeats;
 import io.keplerfs.values.VersionId;
 import java.io.IOException;
 import java.io.OutputStream;
@@ -26,6 +33,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -228,6 +236,96 @@ class AtomicMoveTest {
         assertThat(TestFiles.names(other)).containsExactly("a");
     }
 
+    private static MoveClaim claimOn(String source) throws IOException {
+        return MoveClaim.on(FILES.bucket.find(source).orElseThrow()).orElseThrow();
+    }
+
+    /** The put stands for the commit of a helper that has read the source while that was still claimed. */
+    @Test
+    void theLateCopyOfAMoveThatWasRefusedIsRefusedToo() throws IOException {
+        FileInfo[] claimed = new FileInfo[1];
+        FILES.before("join", () -> {
+            claimed[0] = FILES.bucket.find("a").orElseThrow();
+            throw ForbiddenException.quotaExceeded("the bucket is full", null);
+        });
+        assertThatThrownBy(AtomicMoveTest::move).isInstanceOf(ForbiddenException.class);
+        PutOptions lateCopy = PutOptions.ifAbsent()
+                .withNotes(claimed[0].notes())
+                .retryOf(MoveClaim.on(claimed[0]).orElseThrow().id());
+
+        assertThatThrownBy(() -> FILES.bucket.put("b", new byte[] {'a'}, lateCopy))
+                .isInstanceOf(PreconditionFailedException.class);
+        assertThat(FILES.keys()).containsExactly("a");
+    }
+
+    /** The answer is that to the delete which rules the copy out. */
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void aRefusedMoverKeepsItsClaimOnlyWhileItsTargetIsSilent(boolean isSilent) throws IOException {
+        Intercepted refused = (name, arguments, real) -> {
+            if (name.equals("delete") && isSilent) {
+                throw new UnavailableException("too few owners answer");
+            } else if (name.matches("join|delete")) {
+                throw new ForbiddenException("this key may not write the target");
+            }
+            return real.run();
+        };
+        FileSystem mover = KeplerFileSystems.of(refused.wrap(FILES.bucket));
+
+        assertThatThrownBy(() -> Files.move(mover.getPath("a"), mover.getPath("b"), ATOMIC_MOVE))
+                .isInstanceOf(isSilent ? IndeterminateException.class : ForbiddenException.class);
+        assertThat(TestFiles.names(other)).containsExactly(isSilent ? "b" : "a");
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void aClaimWhoseCopyIsRuledOutIsReleasedAfterTwoAttempts(boolean replaces) throws IOException {
+        if (replaces) {
+            FILES.put("b");
+        }
+        crashBefore("join");
+        DeleteOptions never = DeleteOptions.ifMatch(VersionId.NONE.toString())
+                .retryOf(claimOn("a").id());
+        assertThatThrownBy(() -> FILES.bucket.delete("b", never)).isInstanceOf(PreconditionFailedException.class);
+        FILES.calls.clear();
+
+        assertThat(FILES.path("a")).exists();
+
+        assertThat(FILES.calls).filteredOn("join"::equals).hasSize(2);
+        assertThat(MoveClaim.on(FILES.bucket.find("a").orElseThrow())).isEmpty();
+    }
+
+    /** A helper has sent the copy after another mover had claimed the source. */
+    @ParameterizedTest
+    @CsvSource({"false, false", "true, false", "true, true"})
+    void aSlowMoverDeletesNoSourceForACopyThatIsVoid(boolean isUndone, boolean isFull) throws IOException {
+        FILES.put("c");
+        Quotas quotas = ClusterAdmin.of(FILES.node.cluster()).quotas();
+        AtomicBoolean hasStalled = new AtomicBoolean();
+        Intercepted stalled = (name, arguments, real) -> {
+            if (!name.equals(isFull ? "join" : "find") || hasStalled.getAndSet(true)) {
+                return real.run();
+            }
+            MoveClaim late = claimOn("a");
+            FileInfo source = claim("a", "c", 1);
+            FILES.bucket.join(
+                    "b", List.of(Piece.of(source)), PutOptions.ifAbsent().retryOf(late.id()));
+            if (isUndone) {
+                FILES.bucket.delete("b");
+            }
+            if (isFull) {
+                quotas.set(FILES.bucket.name(), Quota.NONE.withFiles(2));
+                quotas.count(FILES.bucket.name());
+            }
+            return real.run();
+        };
+        AtomicMoves mover = new AtomicMoves(stalled.wrap(FILES.bucket), new Repeats(Environment.PROCESS));
+
+        assertThat(mover.tryMove(FILES.bucket.find("a").orElseThrow(), "b", Optional.empty()))
+                .isEmpty();
+        assertThat(FILES.get("a")).isEqualTo("a");
+    }
+
     @Test
     void aMoveOnFullDisksLeavesTheSourceFree() throws IOException {
         FILES.before("join", () -> {
@@ -279,16 +377,16 @@ class AtomicMoveTest {
         assertThat(FILES.keys()).isEmpty();
     }
 
-    @Test
-    void anOldClaimStaysWhileItsTargetHasNotRefusedTheCopy() throws IOException {
+    @ParameterizedTest
+    @ValueSource(strings = {"delete", "delete|put"})
+    void anOldClaimStaysWhileItsTargetHasNotRefusedTheCopy(String slowCalls) throws IOException {
         crashBefore("join");
         Intercepted slowTarget = (name, arguments, real) -> {
             if (name.equals("join")) {
                 throw ForbiddenException.quotaExceeded("the bucket is full", null);
-            } else if (name.equals("delete") && arguments[0].equals("b")) {
+            } else if (name.matches(slowCalls) && arguments[0].equals("b")) {
                 throw new IndeterminateException(
-                        "no majority has answered in time",
-                        ((DeleteOptions) arguments[1]).version().orElseThrow());
+                        "no majority has answered in time", claimOn("a").id());
             }
             return real.run();
         };

@@ -16,6 +16,7 @@ import io.keplerfs.UnavailableException;
 import io.keplerfs.admin.ClusterAdmin;
 import io.keplerfs.admin.Quota;
 import io.keplerfs.admin.Quotas;
+import io.keplerfs.cluster.register.value.Ledger;
 import io.keplerfs.inner.MoveClaim;
 import io.keplerfs.nio.protocol.FileNotes;
 import io.keplerfs.text.MoveNote;
@@ -25,6 +26,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.FileTime;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -151,6 +153,25 @@ class NodeMoveTest {
                 })
                 .isInstanceOf(ForbiddenException.class);
         assertThat(bucket.list("copy")).hasSize(key.equals("file") ? 1 : 0);
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void anOldClaimEndsIfTheOwnersOfItsTargetHaveForgottenItsCopy(Instances.Setup setup) throws IOException {
+        Path source = Files.writeString(INSTANCES.begin(setup).resolve("a"), "a");
+        Path mover = INSTANCES.killedBefore("join");
+        assertThatThrownBy(() -> Files.move(mover.resolve("a"), mover.resolve("b"), ATOMIC_MOVE))
+                .isInstanceOf(Intercepted.Killed.class);
+        for (int put = 0; put <= Ledger.MOST_ENTRIES; put++) {
+            VersionId id = VersionId.notBefore(System.currentTimeMillis() + 1000, put);
+            INSTANCES.bucket.put("b", new byte[0], PutOptions.defaults().withVersion(id));
+        }
+        INSTANCES.bucket.delete("b");
+        Instances.timeOf(source).wallClockAhead = Duration.ofMinutes(6);
+
+        Files.delete(source);
+
+        assertThat(INSTANCES.keys()).isEmpty();
     }
 
     @Test

@@ -177,7 +177,7 @@ public record FirstAnswers(HistoryWriter history, CurrentVersionReader versions)
 
     /** The value names the write, but that is over a day old, or from before format level 7. */
     static IndeterminateException withoutDetails(RegisterKey key, VersionId write) {
-        return new IndeterminateException(
+        return IndeterminateException.forgotten(
                 "an earlier attempt has written version " + write + " of " + ManifestCommitter.name(key)
                         + ", but the owners no longer know its result. Read the file to see what it holds",
                 write);
@@ -193,7 +193,7 @@ public record FirstAnswers(HistoryWriter history, CurrentVersionReader versions)
                         UnavailableException.class, tooFew -> new IndeterminateException(unknown, write, tooFew)))
                 .thenCompose(resolved -> versions.find(key, resolved.current(), Optional.of(write))
                         .thenCompose(found -> found.isEmpty() && resolved.fate() == Fate.PERHAPS
-                                ? failedFuture(new IndeterminateException(unknown, write))
+                                ? failedFuture(IndeterminateException.forgotten(unknown, write))
                                 : completedFuture(found.isPresent() || resolved.fate() != Fate.NEVER)));
     }
 }

@@ -119,6 +119,8 @@ public record ManifestCommitter(
             return rejected.error();
         } else if (result instanceof ChangeResult.Refused refused) {
             return refusal(key, refused.reason(), refused.current());
+        } else if (result instanceof ChangeResult.Indeterminate unknown && unknown.isForgotten()) {
+            return IndeterminateException.forgotten(result.reason(), version);
         }
         return result instanceof ChangeResult.Unavailable
                 ? new UnavailableException(result.reason())

@@ -98,6 +98,14 @@ public sealed interface ChangeResult {
     /** The write did not happen and never will, because no owner can have accepted it. */
     record Unavailable(String reason) implements ChangeResult {}
 
-    /** The write may have happened or may still happen. It can be retried under the same id. */
-    record Indeterminate(String reason) implements ChangeResult {}
+    /**
+     * The write may have happened or may still happen. It can be retried under the same id.
+     *
+     * @param isForgotten whether the owners have answered, and no longer know its outcome
+     */
+    record Indeterminate(String reason, boolean isForgotten) implements ChangeResult {
+        public Indeterminate(String reason) {
+            this(reason, false);
+        }
+    }
 }

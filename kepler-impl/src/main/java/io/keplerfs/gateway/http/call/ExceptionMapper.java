@@ -63,9 +63,11 @@ public final class ExceptionMapper {
                     : Problem.unavailable(detail, retrySeconds);
         } else if (failure instanceof IndeterminateException maybe) {
             String version = maybe.version().toString();
-            return new Problem(HttpResponseStatus.GATEWAY_TIMEOUT, "indeterminate", "It may still appear", detail)
+            Problem problem = new Problem(
+                            HttpResponseStatus.GATEWAY_TIMEOUT, "indeterminate", "It may still appear", detail)
                     .withHeader(OptionsParser.VERSION_HEADER, version)
                     .withField("versionId", version);
+            return maybe.isForgotten() ? problem.withHeader("X-Kepler-Forgotten", "true") : problem;
         } else if (failure instanceof InvalidRequestException) {
             return Problem.invalid(detail);
         } else if (failure instanceof ForbiddenException forbidden) {
