@@ -39,8 +39,8 @@ import java.util.function.Function;
  */
 public record FirstAnswers(HistoryWriter history, CurrentVersionReader versions) {
     /** Whether a value that was just read has the answer to this request. */
-    public boolean isAnsweredIn(RegisterValue current, VersionId write, Terms terms) {
-        Ledger.Verdict verdict = versions.registers().judge(current, write, terms);
+    public boolean isAnsweredIn(RegisterKey key, RegisterValue current, VersionId write, Terms terms) {
+        Ledger.Verdict verdict = versions.registers().judge(key, current, write, terms);
         return verdict == Ledger.Verdict.DONE || verdict == Ledger.Verdict.REFUSED;
     }
 
@@ -59,7 +59,7 @@ public record FirstAnswers(HistoryWriter history, CurrentVersionReader versions)
         // No copy of this call can arrive. Only a program that uses an id twice has an earlier attempt.
         return versions.summary(key, Consistency.QUORUM, terms.timeout())
                 .exceptionally(unread -> RegisterValue.NONE)
-                .thenCompose(current -> isAnsweredIn(current, write, terms)
+                .thenCompose(current -> isAnsweredIn(key, current, write, terms)
                         ? ask(key, write, terms, failure, refusal.get())
                         : failedFuture(failure));
     }
@@ -97,7 +97,7 @@ public record FirstAnswers(HistoryWriter history, CurrentVersionReader versions)
         return !isKept(write, terms)
                 ? completedFuture(Ledger.Verdict.NEW)
                 : versions.summary(key, Consistency.QUORUM, terms.timeout())
-                        .thenApply(current -> versions.registers().judge(current, write, terms));
+                        .thenApply(current -> versions.registers().judge(key, current, write, terms));
     }
 
     private CompletableFuture<ChangeResult.Done> ask(
@@ -177,7 +177,7 @@ public record FirstAnswers(HistoryWriter history, CurrentVersionReader versions)
 
     /** The value names the write, but that is over a day old, or from before format level 7. */
     static IndeterminateException withoutDetails(RegisterKey key, VersionId write) {
-        return new IndeterminateException(
+        return IndeterminateException.forgotten(
                 "an earlier attempt has written version " + write + " of " + ManifestCommitter.name(key)
                         + ", but the owners no longer know its result. Read the file to see what it holds",
                 write);
@@ -193,7 +193,7 @@ public record FirstAnswers(HistoryWriter history, CurrentVersionReader versions)
                         UnavailableException.class, tooFew -> new IndeterminateException(unknown, write, tooFew)))
                 .thenCompose(resolved -> versions.find(key, resolved.current(), Optional.of(write))
                         .thenCompose(found -> found.isEmpty() && resolved.fate() == Fate.PERHAPS
-                                ? failedFuture(new IndeterminateException(unknown, write))
+                                ? failedFuture(IndeterminateException.forgotten(unknown, write))
                                 : completedFuture(found.isPresent() || resolved.fate() != Fate.NEVER)));
     }
 }
