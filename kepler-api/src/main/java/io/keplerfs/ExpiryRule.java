@@ -33,7 +33,7 @@ public record ExpiryRule(String prefix, Kind kind, Duration age) {
         FILES,
         /** Old versions, from when they were replaced or deleted. A delete marker goes when no version is left behind it. */
         OLD_VERSIONS,
-        /** Unfinished {@link PartUploads}, from their beginning. */
+        /** Unfinished {@link PartUploads}, from their beginning. Those of an outbox stay. */
         UPLOADS;
 
         /** Reads a {@link #word}. */

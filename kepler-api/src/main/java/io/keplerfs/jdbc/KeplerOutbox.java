@@ -6,11 +6,13 @@ import io.keplerfs.KeplerException;
 import io.keplerfs.NotFoundException;
 import io.keplerfs.PartUpload;
 import io.keplerfs.PutOptions;
+import io.keplerfs.inner.OutboxNote;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
 import java.sql.Connection;
 import java.sql.SQLException;
+import java.time.Duration;
 import java.util.Objects;
 import java.util.UUID;
 import javax.sql.DataSource;
@@ -32,15 +34,21 @@ import javax.sql.DataSource;
  * Each also completes what the others have left. See docs/java/outbox.md.
  */
 public final class KeplerOutbox implements AutoCloseable {
+    /** How long the content of a transaction that was rolled back stays, as that of any other unfinished upload does. */
+    private static final Duration ROLLED_BACK_STAYS = Duration.ofDays(7);
+
     private final String writer = UUID.randomUUID().toString();
     private final OutboxTable table;
+    private final String mark;
     private final KeplerCluster cluster;
     private final OutboxRelay relay;
 
-    private KeplerOutbox(OutboxTable table, KeplerCluster cluster) {
+    private KeplerOutbox(OutboxTable table, String mark, KeplerCluster cluster) {
         this.table = table;
+        this.mark = mark;
         this.cluster = cluster;
-        this.relay = new OutboxRelay(table, cluster, writer);
+        this.relay =
+                new OutboxRelay(table, cluster, writer, new OutboxCleanup(table, mark, cluster, ROLLED_BACK_STAYS));
     }
 
     /**
@@ -62,11 +70,11 @@ public final class KeplerOutbox implements AutoCloseable {
      */
     public static KeplerOutbox start(DataSource database, KeplerCluster cluster) throws SQLException {
         OutboxTable table = new OutboxTable(database);
-        outsideTransaction(() -> {
+        String mark = outsideTransaction(() -> {
             table.check();
-            return true;
+            return table.mark();
         });
-        KeplerOutbox outbox = new KeplerOutbox(table, Objects.requireNonNull(cluster, "cluster"));
+        KeplerOutbox outbox = new KeplerOutbox(table, mark, Objects.requireNonNull(cluster, "cluster"));
         outbox.relay.start();
         return outbox;
     }
@@ -106,7 +114,8 @@ public final class KeplerOutbox implements AutoCloseable {
     private void store(Connection transaction, Bucket bucket, String key, InputStream content, PutOptions options)
             throws IOException, SQLException {
         check(transaction, options);
-        PartUpload upload = bucket.beginParts(key, options.withLastingParts());
+        PutOptions marked = options.withNotes(options.notes().with(OutboxNote.NAME, mark));
+        PartUpload upload = bucket.beginParts(key, marked.withoutExpiry().withLastingParts());
         try {
             requireOwnCluster(bucket, key, upload);
             upload.put(1, content, options);
@@ -147,8 +156,8 @@ public final class KeplerOutbox implements AutoCloseable {
     private static void abort(PartUpload upload, Exception reason) {
         try {
             upload.abort();
-        } catch (KeplerException expiresLater) {
-            reason.addSuppressed(expiresLater);
+        } catch (KeplerException leftToCleanup) {
+            reason.addSuppressed(leftToCleanup);
         }
     }
 

@@ -16,6 +16,7 @@ import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
 
 /** Runs the {@link OutboxRound}s of one instance on a thread of its own. Thread-safe. */
 final class OutboxRelay {
@@ -27,6 +28,11 @@ final class OutboxRelay {
     /** The relay leaves a row to its writer for at least this long, so that the instances seldom do the same work. */
     private static final Duration HEAD_START = Duration.ofSeconds(2);
 
+    /** The first cleanup comes early, so that an instance that restarts often cleans up too. */
+    private static final Duration FIRST_CLEANUP = Duration.ofMinutes(10);
+
+    private static final Duration CLEANUP_EVERY = Duration.ofDays(1);
+
     private static final Duration STOP_TIMEOUT = Duration.ofSeconds(5);
     private static final Duration WARN_EVERY = Duration.ofMinutes(1);
 
@@ -35,6 +41,7 @@ final class OutboxRelay {
     private final OutboxTable table;
     private final KeplerCluster cluster;
     private final String writer;
+    private final OutboxCleanup cleanup;
     private final Thread thread = new IsolatedThreads().newThread("kepler-outbox", this::run);
     private final BlockingQueue<CompletableFuture<Boolean>> flushes = new LinkedBlockingQueue<>();
 
@@ -48,8 +55,11 @@ final class OutboxRelay {
     private long highestAtMark;
     private long markNanos = System.nanoTime() - HEAD_START.toNanos();
     private long warnedNanos = System.nanoTime() - WARN_EVERY.toNanos();
+    private long cleanupDueNanos = System.nanoTime() + FIRST_CLEANUP.toNanos();
+    private @Nullable Thread cleaner;
 
-    OutboxRelay(OutboxTable table, KeplerCluster cluster, String writer) {
+    OutboxRelay(OutboxTable table, KeplerCluster cluster, String writer, OutboxCleanup cleanup) {
+        this.cleanup = cleanup;
         this.table = table;
         this.cluster = cluster;
         this.writer = writer;
@@ -92,6 +102,7 @@ final class OutboxRelay {
         try {
             while (!stopped) {
                 pause = round() ? Math.min(pause * 3 / 2, LONGEST_PAUSE.toMillis()) : LONGEST_PAUSE.toMillis();
+                cleanUpIfDue();
                 if (calls.tryAcquire(pause, TimeUnit.MILLISECONDS)) {
                     pause = SHORTEST_PAUSE.toMillis();
                     calls.drainPermits();
@@ -102,6 +113,15 @@ final class OutboxRelay {
         } finally {
             stopped = true;
             refuseFlushes();
+        }
+    }
+
+    /** The cleanup has a thread of its own, because it can wait for a transaction of the application. */
+    private void cleanUpIfDue() {
+        if (System.nanoTime() - cleanupDueNanos >= 0 && (cleaner == null || !cleaner.isAlive())) {
+            cleanupDueNanos = System.nanoTime() + CLEANUP_EVERY.toNanos();
+            cleaner = new IsolatedThreads().newThread("kepler-outbox-cleanup", () -> cleanup.run(this::isStopped));
+            cleaner.start();
         }
     }
 

@@ -11,6 +11,7 @@ import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.UUID;
 import javax.sql.DataSource;
 
 /**
@@ -91,6 +92,43 @@ record OutboxTable(DataSource database, TableName name) {
             statement.setString(4, writer);
             statement.executeUpdate();
         }
+    }
+
+    /**
+     * Stands for this table in the notes of its uploads. A copy of the database at another address has another mark, so it aborts none of
+     * them. The credentials and parameters of the URL do not count. Call it after {@link #check}.
+     */
+    String mark() throws SQLException {
+        try (Connection connection = database.getConnection()) {
+            String place = Transactions.commit(connection, () -> {
+                String url = String.valueOf(connection.getMetaData().getURL());
+                return url.replaceFirst("[?;].*", "").replaceFirst(".*@", "") + " " + connection.getCatalog();
+            });
+            return UUID.nameUUIDFromBytes((place + " " + name.sql()).getBytes(UTF_8))
+                    .toString();
+        }
+    }
+
+    /** First waits for each open transaction that has put this file, because its row is not visible yet. */
+    boolean hasRowOnceUnlocked(String bucket, String key, String uploadId) throws SQLException {
+        try (Connection connection = database.getConnection()) {
+            boolean autoCommit = connection.getAutoCommit();
+            connection.setAutoCommit(false);
+            try {
+                Transactions.commit(connection, () -> {
+                    OutboxLock.take(connection, name.sql(), bucket + "/" + key);
+                    // SQLite has only the lock of its one writer.
+                    return execute(
+                            connection, "DELETE FROM " + name.sql() + " WHERE 1 = 0", PreparedStatement::execute);
+                });
+            } finally {
+                connection.setAutoCommit(autoCommit);
+            }
+        }
+        return run(SELECT + name.sql() + " WHERE upload_id = ?", statement -> {
+            statement.setString(1, uploadId);
+            return !rowsOf(statement).isEmpty();
+        });
     }
 
     long count() throws SQLException {

@@ -13,8 +13,8 @@
  * sweeps, {@code SweepTurns} keeps the others out, {@code Sweep} compares, {@code StoredKeys} keeps the ledger, and {@code UploadTrash} moves files. The trash is a bucket of its
  * own, because policies, links and access keys end at a bucket, and because versioning cannot be turned off again.
  *
- * <p>{@code KeplerOutbox} takes no lock, because databases differ in how they lock, and a lock row for each key would
- * deadlock in MySQL. So of two open transactions with the same key, either may win.
+ * <p>The uploads of {@code KeplerOutbox} do not expire, because only its table tells a committed one from one that was rolled back.
+ * The price is that the latter stay until an outbox of that table runs.
  */
 @NullMarked
 package io.keplerfs.jdbc;

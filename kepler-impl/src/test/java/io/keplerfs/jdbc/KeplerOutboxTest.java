@@ -12,6 +12,7 @@ import static org.mockito.Mockito.mock;
 import static org.mockito.Mockito.when;
 
 import io.keplerfs.Bucket;
+import io.keplerfs.ExpiryRule;
 import io.keplerfs.FileInfo;
 import io.keplerfs.GetOptions;
 import io.keplerfs.InMemoryNetwork;
@@ -19,6 +20,7 @@ import io.keplerfs.IndeterminateException;
 import io.keplerfs.KeplerCluster;
 import io.keplerfs.KeplerNode;
 import io.keplerfs.KeplerOptions;
+import io.keplerfs.Notes;
 import io.keplerfs.PartUpload;
 import io.keplerfs.PartUploadInfo;
 import io.keplerfs.PutOptions;
@@ -31,6 +33,7 @@ import java.io.UncheckedIOException;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.List;
 import java.util.function.Predicate;
 import javax.sql.DataSource;
@@ -46,6 +49,7 @@ import org.junit.jupiter.api.Test;
 @Tag("promise")
 class KeplerOutboxTest {
     private static final Duration PATIENCE = Duration.ofSeconds(30);
+    private static final Duration ANY_AGE = Duration.ofHours(-1);
     private static KeplerNode node;
     private static int tests;
 
@@ -124,6 +128,57 @@ class KeplerOutboxTest {
         FileInfo file = bucket.head(key, GetOptions.defaults());
         assertThat(file.contentType()).isEqualTo("text/plain");
         assertThat(file.metadata()).containsEntry("year", "2026");
+    }
+
+    @Test
+    void aCommittedUploadWaitsForAnOutboxHoweverLongThatTakes() throws Exception {
+        commitAndDie("42.pdf", "paid");
+
+        assertThat(bucket.partUploads().list("").iterator().next().expiresAt()).isEmpty();
+        assertThat(bucket.dryRunExpiry(
+                        ExpiryRule.uploads("", Duration.ofDays(1)),
+                        Instant.now().plus(Duration.ofDays(30))))
+                .isEmpty();
+        round(any -> true);
+        assertThat(bucket.head("42.pdf", GetOptions.defaults()).notes()).isEqualTo(Notes.NONE);
+    }
+
+    private void cleanUp(String mark, Duration minimumAge) {
+        new OutboxCleanup(table, mark, node.cluster(), minimumAge).run(() -> false);
+    }
+
+    @Test
+    void theCleanupAbortsOnlyTheOldUploadsOfItsTableThatHaveNoRow() throws Exception {
+        table.check();
+        bucket.beginParts("of nobody", PutOptions.defaults().withoutExpiry());
+        outbox.put(transaction, bucket, "rolled back", text(""));
+        transaction.rollback();
+        commitAndDie("committed", "paid");
+
+        cleanUp("another table", ANY_AGE);
+        cleanUp(table.mark(), Duration.ofDays(7));
+        assertThat(bucket.partUploads().list("")).hasSize(3);
+
+        cleanUp(table.mark(), ANY_AGE);
+        assertThat(bucket.partUploads().list(""))
+                .extracting(PartUploadInfo::key)
+                .containsExactlyInAnyOrder("of nobody", "committed");
+    }
+
+    @Test
+    void theCleanupSparesTheUploadOfAnOpenTransaction() throws Exception {
+        table.check();
+        String mark = table.mark();
+        outbox.put(transaction, bucket, "42.pdf", text("paid"));
+        Thread cleaner = new Thread(() -> cleanUp(mark, ANY_AGE));
+
+        cleaner.start();
+        cleaner.join(500); // Without the lock, it would have ended by then.
+        transaction.commit();
+        cleaner.join();
+
+        assertThat(outbox.flush()).isTrue();
+        assertThat(bucket.get("42.pdf")).asString(UTF_8).isEqualTo("paid");
     }
 
     @Test

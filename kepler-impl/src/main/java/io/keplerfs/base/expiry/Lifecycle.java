@@ -7,6 +7,7 @@ import io.keplerfs.FileInfo;
 import io.keplerfs.Hold;
 import io.keplerfs.PartUploadInfo;
 import io.keplerfs.base.async.Times;
+import io.keplerfs.inner.OutboxNote;
 import io.keplerfs.text.ReservedKeys;
 import java.time.Duration;
 import java.time.Instant;
@@ -115,7 +116,8 @@ public record Lifecycle(List<LifecycleRule> rules, boolean roundsToMidnight) {
 
     public boolean hasUploadExpired(PartUploadInfo upload, Instant now) {
         return uploadExpiry(upload.key(), upload.begunAt())
-                .filter(expiry -> !expiry.time().isAfter(now))
+                .filter(expiry -> !expiry.time().isAfter(now)
+                        && OutboxNote.tableOf(upload).isEmpty())
                 .isPresent();
     }
 

@@ -33,6 +33,7 @@ import io.keplerfs.files.format.PartUploadName;
 import io.keplerfs.files.lookup.BucketCatalog;
 import io.keplerfs.files.usage.KeptRanges;
 import io.keplerfs.files.write.PartUploadRecord.Attempt;
+import io.keplerfs.inner.OutboxNote;
 import io.keplerfs.spi.RegisterKey;
 import io.keplerfs.values.VersionId;
 import java.util.Comparator;
@@ -269,7 +270,7 @@ public final class PartCompletion {
         PutOptions options = Parts.plain(given)
                 .withContentType(open.contentType())
                 .withMetadata(open.metadata())
-                .withNotes(given.notes().equals(Notes.NONE) ? open.notes() : given.notes());
+                .withNotes(given.notes().equals(Notes.NONE) ? open.notes().without(OutboxNote.NAME) : given.notes());
         VersionId own = given.version().orElseThrow();
         options = given.inherits() ? options.withInheritance() : options;
         options = given.keepsAttributes() ? options.withKeptAttributes() : options;

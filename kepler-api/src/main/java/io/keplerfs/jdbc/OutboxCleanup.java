@@ -1,0 +1,90 @@
+package io.keplerfs.jdbc;
+
+import io.keplerfs.Bucket;
+import io.keplerfs.BucketInfo;
+import io.keplerfs.ForbiddenException;
+import io.keplerfs.KeplerCluster;
+import io.keplerfs.KeplerException;
+import io.keplerfs.ListOptions;
+import io.keplerfs.NotFoundException;
+import io.keplerfs.PartUploadInfo;
+import io.keplerfs.PartUploadPage;
+import io.keplerfs.PreconditionFailedException;
+import io.keplerfs.Waiting;
+import io.keplerfs.inner.InnerBucket;
+import io.keplerfs.inner.OutboxNote;
+import java.lang.System.Logger.Level;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.Optional;
+import java.util.function.BooleanSupplier;
+import org.jspecify.annotations.NullMarked;
+
+/**
+ * Aborts the uploads of one table whose transactions have ended without a row. The cluster cannot do that, because it cannot tell them
+ * from committed ones that wait for an outbox. Any number of instances may do this at once.
+ *
+ * @param mark see {@link OutboxTable#mark}
+ * @param minimumAge spares an upload whose put has yet to lock its key
+ */
+@NullMarked
+record OutboxCleanup(OutboxTable table, String mark, KeplerCluster cluster, Duration minimumAge) {
+    private static final System.Logger log = System.getLogger(KeplerOutbox.class.getName());
+
+    /** What fails stays for the next run. */
+    void run(BooleanSupplier stop) {
+        try {
+            for (BucketInfo listed : cluster.buckets()) {
+                clean(cluster.bucket(listed.name()), stop);
+            }
+        } catch (KeplerException | RuntimeException failure) {
+            report(failure, stop);
+        }
+    }
+
+    private void clean(Bucket bucket, BooleanSupplier stop) {
+        Optional<ListOptions> next = Optional.of(ListOptions.prefix(""));
+        try {
+            while (next.isPresent() && !stop.getAsBoolean()) {
+                PartUploadPage page = bucket.partUploads().listPage(next.get());
+                for (PartUploadInfo upload : page.uploads()) {
+                    if (OutboxNote.tableOf(upload).equals(Optional.of(mark)) && !stop.getAsBoolean()) {
+                        abortIfRolledBack(bucket, upload, stop);
+                    }
+                }
+                next = page.next().map(next.get()::withAfter);
+            }
+        } catch (ForbiddenException | NotFoundException ofOthersOrGone) {
+            log.log(Level.DEBUG, "the outbox cannot list the uploads of " + bucket.name(), ofOthersOrGone);
+        } catch (KeplerException failure) {
+            report(failure, stop);
+        }
+    }
+
+    private void abortIfRolledBack(Bucket bucket, PartUploadInfo upload, BooleanSupplier stop) throws KeplerException {
+        try {
+            if (upload.begunAt().plus(minimumAge).isBefore(dateOf(bucket))
+                    && !table.hasRowOnceUnlocked(bucket.name(), upload.key(), upload.id())) {
+                bucket.partUploads().get(upload.key(), upload.id()).abort();
+            }
+        } catch (PreconditionFailedException complete) {
+            // Its row has come and gone since the listing.
+        } catch (SQLException failure) {
+            report(failure, stop);
+        }
+    }
+
+    /** One wrong clock must not make an upload old. */
+    private static Instant dateOf(Bucket bucket) throws KeplerException {
+        Optional<InnerBucket> inner = InnerBucket.of(bucket);
+        return inner.isPresent() ? Waiting.forResult(inner.get().agreedDateAsync()) : Instant.now();
+    }
+
+    private static void report(Exception failure, BooleanSupplier stop) {
+        log.log(
+                stop.getAsBoolean() ? Level.DEBUG : Level.WARNING,
+                "uploads of transactions that were rolled back may stay for another day: "
+                        + failure.toString().replaceAll("\\R|\\p{Cc}", " ")); // a key may have line breaks
+    }
+}
