@@ -209,7 +209,7 @@ public final class BucketImport {
         return deletes;
     }
 
-    /** Whether it only tells what it would do. An object that it would fetch counts as copied. Default: false. */
+    /** Whether it only tells what it would do. It asks for the headers of each object that it would fetch, and checks no content. Default: false. */
     public boolean isDryRun() {
         return dryRun;
     }

@@ -3,6 +3,7 @@ package io.keplerfs.backup.imports;
 import io.keplerfs.Bucket;
 import io.keplerfs.DeleteOptions;
 import io.keplerfs.FileInfo;
+import io.keplerfs.Hold;
 import io.keplerfs.InvalidRequestException;
 import io.keplerfs.Notes;
 import io.keplerfs.PutOptions;
@@ -86,6 +87,13 @@ record ObjectImport(
 
     private Result copy(S3Source.Listed listed, PutOptions condition) throws IOException {
         if (options.isDryRun()) {
+            S3Source.Protection protection = source.protectionOf(listed);
+            RestorePlan rules = plan.get();
+            refuseInTheClear(protection.isEncrypted(), rules);
+            if (!protection.hold().equals(Hold.NONE) && !rules.present().holds()) {
+                throw new InvalidRequestException("the source has locked it, and bucket '" + bucket.name()
+                        + "' allows no holds. Turn holds on, and import again");
+            }
             return new Result(listed.key(), Outcome.COPIED, listed.sizeBytes(), "");
         }
         Optional<S3Source.Download> opened = source.open(listed);
@@ -94,11 +102,7 @@ record ObjectImport(
         }
         try (S3Source.Download object = opened.get()) {
             RestorePlan rules = plan.get();
-            if (object.isEncrypted() && !rules.encrypts()) {
-                throw new InvalidRequestException("the source has encrypted it, and bucket '" + bucket.name()
-                        + "' would store it in the clear. Run 'kepler buckets --encrypt " + bucket.name()
-                        + "', and import again");
-            }
+            refuseInTheClear(object.isEncrypted(), rules);
             Optional<ETagCheck> check = options.checksums() ? ETagCheck.of(source, object) : Optional.empty();
             Notes notes = rules.withRetention(
                     notesOf(listed, object)
@@ -116,6 +120,14 @@ record ObjectImport(
             write(object, new FetchedStream(object, check, tally), put);
             boolean isVerified = check.isPresent() || object.sizeBytes() == 0;
             return new Result(listed.key(), isVerified ? Outcome.COPIED : Outcome.UNVERIFIED, object.sizeBytes(), "");
+        }
+    }
+
+    private void refuseInTheClear(boolean isEncrypted, RestorePlan rules) throws InvalidRequestException {
+        if (isEncrypted && !rules.encrypts()) {
+            throw new InvalidRequestException("the source has encrypted it, and bucket '" + bucket.name()
+                    + "' would store it in the clear. Run 'kepler buckets --encrypt " + bucket.name()
+                    + "', and import again");
         }
     }
 

@@ -70,6 +70,9 @@ public final class S3Source {
         }
     }
 
+    /** How the server protects an object. The parts are those of {@link Download}. */
+    public record Protection(boolean isEncrypted, Hold hold) {}
+
     private final TargetLink link;
     private final String site;
     private final String address;
@@ -125,6 +128,16 @@ public final class S3Source {
         return ofBucket(() -> listing.hasExactly(key));
     }
 
+    /** Asks with a HEAD, which fails for an object that the server does not give out. */
+    public Protection protectionOf(Listed object) throws IOException {
+        ObjectHead head = ofObject(() -> ObjectHead.of(sender, object.key(), Optional.empty()));
+        return new Protection(!encryptionIn(head).isEmpty(), holdIn(head));
+    }
+
+    private static String encryptionIn(ObjectHead head) {
+        return head.headers().firstValue("x-amz-server-side-encryption").orElse("");
+    }
+
     /** Opens the current version, which may be newer than the listed one. Empty if the object was deleted meanwhile. */
     public Optional<Download> open(Listed object) throws IOException {
         Optional<StoredDownload> opened = unlessDeleted(object, () -> StoredDownload.open(sender, object));
@@ -153,8 +166,7 @@ public final class S3Source {
         if (stored.sizeBytes() == 0 && S3Sender.bytes(answer).length > 0) {
             throw new InvalidRequestException(site + " sends bytes for an object that it has listed as empty");
         }
-        String encryption =
-                head.headers().firstValue("x-amz-server-side-encryption").orElse("");
+        String encryption = encryptionIn(head);
         return new Download(
                 object.key(),
                 stored.sizeBytes(),

@@ -222,11 +222,13 @@ class BucketImportTest {
         source.put("open", "x");
         source.put("sealed", "secret").headers = Map.of("x-amz-server-side-encryption", "AES256");
 
+        assertThat(run(plain.withDryRun(true))).isEqualTo("open COPIED, sealed FAILED");
         assertThat(run(plain)).isEqualTo("open COPIED, sealed FAILED");
         assertThat(photos.exists("sealed")).isFalse();
 
         encryptBucket();
 
+        assertThat(run(plain.withDryRun(true))).isEqualTo("open UNCHANGED, sealed COPIED");
         assertThat(run(plain)).isEqualTo("open UNCHANGED, sealed COPIED");
         assertThat(file("sealed").notes().pairs()).containsKey(S3Notes.ENCRYPTION);
     }
@@ -260,6 +262,15 @@ class BucketImportTest {
 
         assertThat(run(plain)).isEqualTo("a UNCHANGED");
         assertThat(text("a")).isEqualTo("a");
+    }
+
+    @Test
+    void aDryRunReportsAnObjectThatTheSourceRefuses() throws IOException {
+        source.put("customer key", "x").refusal = "InvalidRequest";
+        source.put("denied", "x").refusal = "AccessDenied";
+        source.put("open", "x");
+
+        assertThat(run(plain.withDryRun(true))).isEqualTo("customer key FAILED, denied FAILED, open COPIED");
     }
 
     @Test
@@ -455,6 +466,7 @@ class BucketImportTest {
         source.put("retained", "x").headers =
                 Map.of(lock + "mode", "GOVERNANCE", lock + "retain-until-date", until.toString());
 
+        assertThat(run(plain.withDryRun(true))).isEqualTo("ended COPIED, legal FAILED, retained FAILED");
         assertThat(run(plain)).isEqualTo("ended COPIED, legal FAILED, retained FAILED");
         assertThat(results.get("legal").detail()).contains("Turn holds on");
 
