@@ -128,7 +128,7 @@ public interface MirrorCopy extends AutoCloseable {
         EQUAL,
         /** The copy was written into the bucket. In a dry run, it would be written. */
         RESTORED,
-        /** A restore has left a newer file in place. */
+        /** A restore has left a newer file in place, or has not undone the delete of a client. */
         KEPT,
         /** A restore to a time has found only later copies of the file. The target may have removed earlier ones. */
         LATER,

@@ -307,7 +307,7 @@ record BucketRecovery(
                     "bucket " + bucket,
                     "its mirror would replace the backup of the files that were not restored. If they continue their copies, as after a rebuild, keep them with "
                             + adoption(bucket, target)
-                            + "'. Otherwise move these files to other keys, or replace each with 'kepler mirror restore "
+                            + "'. Otherwise copy those that you need to other keys and fetch each with 'kepler mirror restore "
                             + target + " " + bucket + "/KEY --overwrite', or give up their backup with "
                             + adoption(bucket, target) + " --force'");
         } else if (!hasFailed) {

@@ -42,6 +42,7 @@ import java.util.function.Function;
  * written at all. Thread-safe.
  *
  * @param stage tells whether a client can have deleted a file that the bucket lacks
+ * @param keepsDeletes whether a file stays deleted if the bucket knows that a client has deleted it
  * @param isBackup whether a mirror has written to the site, as far as that can be told
  * @param isDrill whether it also reads the copies of the files that the bucket has
  * @param rebuiltBefore see {@link FileComparison#rebuiltBefore}
@@ -54,6 +55,7 @@ record FileRestore(
         RestoredGrants grants,
         Stage stage,
         ClientDeletes deletes,
+        boolean keepsDeletes,
         ProgressMeter meter,
         FollowClock clock,
         boolean isBackup,
@@ -88,6 +90,12 @@ record FileRestore(
             } else if (!options.overwrites()) {
                 return with(doubt.get(), "so the bucket keeps its file, which is unreadable. --overwrite replaces it");
             }
+        }
+        if (file.isEmpty() && keepsDeletes && wasDeleted(key, copy)) {
+            String stays =
+                    "a client has deleted it, so it stays deleted. A restore that names this file brings it back";
+            return doubt.map(found -> with(found, "and " + stays))
+                    .orElse(new MirrorCopy.Finding(key, MirrorCopy.Outcome.KEPT, 0, stays));
         }
         Site.Content content = site.open(copy);
         Optional<MirrorCopy.Finding> left = file.isPresent() && doubt.isEmpty()
@@ -153,6 +161,18 @@ record FileRestore(
             case MIRROR_RESTORE, MIRROR_RESTORE_TO_A_TIME -> "it has replaced the file of an earlier restore";
             default -> "";
         };
+    }
+
+    /** A marker that is older than the copy has come from a rebuild. */
+    private boolean wasDeleted(String key, Site.Entry copy) throws KeplerException {
+        if (plan.present().versioning() == BucketSettings.Versioning.OFF) {
+            return deletes.of(key) == ClientDeletes.Answer.DELETED;
+        }
+        Instant writtenAt = copy.origin().map(Origin::writtenAt).orElse(Instant.EPOCH);
+        return bucket.versions()
+                .find(key, Optional.empty())
+                .filter(newest -> newest.marker() && newest.file().modifiedAt().isAfter(writtenAt))
+                .isPresent();
     }
 
     /** Without a delete marker, a deleted file looks like one that the bucket has lost or never had. */

@@ -283,6 +283,13 @@ record MirrorRestore(
         Instant rebuiltBefore = found.isEmpty()
                 ? Instant.EPOCH
                 : walk.insist(() -> FileComparison.rebuiltBefore(cluster, found.get(), claim, clock));
+        // Whoever names a file or a time, or restores into the original bucket, wants deleted files back.
+        boolean keepsDeletes = stage != Stage.NEW
+                && !ownsBackup
+                && exact.isEmpty()
+                && options.key().isEmpty()
+                && options.time().isEmpty()
+                && !options.overwrites();
         FileRestore files = new FileRestore(
                 cluster.bucket(name),
                 site,
@@ -292,6 +299,7 @@ record MirrorRestore(
                 ofGaps,
                 new ClientDeletes(
                         cluster.bucket(name), found.map(BucketInfo::createdAt).orElse(Instant.EPOCH), clock),
+                keepsDeletes,
                 meter,
                 clock,
                 isBackup,
@@ -412,7 +420,7 @@ record MirrorRestore(
     private BucketSettings finish(
             RestoreDestination destination, RestorePlan plan, MirrorCopy.Report report, boolean leavesMarks)
             throws IOException {
-        // An apply advises moving a kept file away, so its repetition must still restore the copy.
+        // An apply waits until the operator has decided about each kept file.
         boolean isComplete = selection().isAll()
                 && report.counts().keySet().stream()
                         .noneMatch(outcome -> outcome.needsALook()

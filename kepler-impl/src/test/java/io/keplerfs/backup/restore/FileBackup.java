@@ -65,6 +65,7 @@ public final class FileBackup {
                             new RestoredGrants(plan, Optional.empty()),
                             RecoveryMarks.Stage.NEW,
                             new ClientDeletes(bucket, now, clock),
+                            false,
                             new ProgressMeter(bucket.name(), BackupProgress.Step.RESTORE, unheard -> {}, new Object()),
                             clock,
                             true,

@@ -581,6 +581,8 @@ class ConfigBackupTest {
             story.fresh.bucket("photos").put("a", new byte[2]);
             assertThat(subjects(story.apply(saved, RESTORE), Action.WAIT)).contains("file photos/a");
             story.fresh.bucket("photos").move("a", "early");
+            assertThat(subjects(story.apply(saved, RESTORE), Action.WAIT)).contains("file photos/a");
+            story.copy(story.fresh).restore(MirrorCopy.RestoreOptions.defaults().withKey("a"), any -> {});
             assertThat(story.apply(saved, RESTORE)).noneMatch(Difference::needsALook);
             story.assertHas(saved);
         });
@@ -669,7 +671,7 @@ class ConfigBackupTest {
     }
 
     @Test
-    void aRestoreThatFollowsAFailedOneNamesEachUndoneDelete() {
+    void aRestoreThatFollowsAFailedOneUndoesADeleteOnlyIfItNamesTheFile() {
         tell(29, story -> {
             story.offsite.bucket("photos").delete("b");
             MirrorCopy unversioned = story.copy(story.fresh).withSettings(BucketSettings.DEFAULTS);
@@ -677,10 +679,30 @@ class ConfigBackupTest {
             story.fresh.bucket("photos").delete("a");
             List<MirrorCopy.Finding> findings = new ArrayList<>();
             unversioned.restore(MirrorCopy.RestoreOptions.defaults(), findings::add);
+            assertThat(story.fresh.bucket("photos").exists("a")).isFalse();
+            assertThat(findings)
+                    .filteredOn(one -> one.outcome() == MirrorCopy.Outcome.KEPT)
+                    .extracting(MirrorCopy.Finding::key)
+                    .containsExactly("a");
+
+            unversioned.restore(MirrorCopy.RestoreOptions.defaults().withKey("a"), findings::add);
+            assertThat(story.fresh.bucket("photos").exists("a")).isTrue();
             assertThat(findings)
                     .filteredOn(one -> Remark.UNDONE_DELETE.isIn(one.detail()))
                     .extracting(MirrorCopy.Finding::key)
                     .containsExactly("a");
+        });
+    }
+
+    @Test
+    void aRestoreThatFollowsACompleteOneUndoesNoDelete() {
+        tell(27, story -> {
+            story.copy(story.fresh).restore(MirrorCopy.RestoreOptions.defaults(), any -> {});
+            story.fresh.bucket("photos").delete("a");
+
+            story.copy(story.fresh).restore(MirrorCopy.RestoreOptions.defaults(), any -> {});
+
+            assertThat(story.fresh.bucket("photos").exists("a")).isFalse();
         });
     }
 
@@ -696,7 +718,9 @@ class ConfigBackupTest {
 
             InnerConfig.Applied applied = story.export(story.old).run(story.fresh, RESTORE, false, lines::add);
 
-            assertThat(applied.files().orElseThrow().counts()).isEqualTo(Map.of(MirrorCopy.Outcome.RESTORED, 3L));
+            assertThat(story.fresh.bucket("photos").exists("a")).isFalse();
+            assertThat(applied.files().orElseThrow().counts())
+                    .isEqualTo(Map.of(MirrorCopy.Outcome.RESTORED, 2L, MirrorCopy.Outcome.KEPT, 1L));
             lines.removeAll(applied.ofSettings());
             assertThat(lines).extracting(Difference::subject).containsExactly("file photos/a");
         });
