@@ -13,6 +13,7 @@ import io.keplerfs.Notes;
 import io.keplerfs.VersionPage;
 import io.keplerfs.Versions;
 import io.keplerfs.Waiting;
+import io.keplerfs.client.RemoteBucket.DoubtedPaths;
 import io.keplerfs.json.NotesJson;
 import io.keplerfs.values.VersionId;
 import java.io.IOException;
@@ -54,7 +55,7 @@ record RemoteVersions(String bucket, RequestFactory requests, GatewayClient clie
 
     @Override
     public CompletableFuture<FileSnapshot> snapshotAsync(String key, VersionId version, GetOptions options) {
-        return new RemoteBucket(bucket, requests, client)
+        return new RemoteBucket(bucket, requests, client, new DoubtedPaths())
                 .file(key, options)
                 .at(version)
                 .snapshotAsync();

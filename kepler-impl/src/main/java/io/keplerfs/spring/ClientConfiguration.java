@@ -7,6 +7,7 @@ import io.keplerfs.text.SecretText;
 import io.keplerfs.text.SystemText;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Optional;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
 import org.springframework.context.annotation.Bean;
@@ -18,6 +19,13 @@ import org.springframework.context.annotation.Lazy;
 @Configuration(proxyBeanMethods = false)
 @Conditional(KeplerAutoConfiguration.IsClient.class)
 final class ClientConfiguration {
+    private volatile Optional<KeplerCluster> client = Optional.empty();
+
+    /** The client without its {@link ClusterDecorator}. Empty if the application has a cluster bean of its own. */
+    Optional<KeplerCluster> client() {
+        return client;
+    }
+
     @Bean
     @Lazy(false)
     @ConditionalOnMissingBean
@@ -34,8 +42,9 @@ final class ClientConfiguration {
                     "Set kepler.urls to the addresses of one or more gateways, such as http://127.0.0.1:3000");
         }
         try {
-            return ClusterDecorator.apply(
-                    decorator, KeplerCluster.connect(String.join(",", urls), credentials(properties)));
+            KeplerCluster connected = KeplerCluster.connect(String.join(",", urls), credentials(properties));
+            client = Optional.of(connected);
+            return ClusterDecorator.apply(decorator, connected);
         } catch (IllegalArgumentException refused) {
             throw new SetupException(
                     "The KeplerFS client cannot start: " + PropertyNames.translate(refused),

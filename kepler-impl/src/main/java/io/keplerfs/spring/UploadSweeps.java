@@ -248,20 +248,25 @@ final class UploadSweeps implements SmartLifecycle, AutoCloseable {
                                 .findFirst());
     }
 
-    /** Until the check has passed, the application is not ready, and its node denies no file of the path. */
+    /** Until the check has passed, the application is not ready, and its node or client denies no file of the path. */
     private void begin(LossCheck check, UploadPath path) {
         List<SweptPath.Listener> all =
                 entries.values().stream().map(entry -> sweeperOf(entry.path())).toList();
         Thread thread = new IsolatedThreads().newThread("kepler-sweep", check.begin(sweeperOf(path), all));
         endings.add(thread::interrupt);
         KeplerNode node = beans.getBeanProvider(KeplerNode.class).getIfUnique();
-        if (node != null) {
-            endings.add(Provisioning.expectFiles(node.cluster(), path, check));
-        }
+        endings.add(Provisioning.expectFiles(node == null ? client() : node.cluster(), path, check));
         thread.start();
         if (node == null || node.health().ready()) {
             var unused = HealthReport.within(BRIEF_WAIT, check.decided(), false);
         }
+    }
+
+    private KeplerCluster client() {
+        return Optional.ofNullable(
+                        beans.getBeanProvider(ClientConfiguration.class).getIfUnique())
+                .flatMap(ClientConfiguration::client)
+                .orElseGet(clusters::getObject);
     }
 
     private SweptPath.Listener sweeperOf(UploadPath path) {

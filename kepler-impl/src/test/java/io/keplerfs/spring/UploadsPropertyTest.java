@@ -10,9 +10,11 @@ import com.google.common.base.Splitter;
 import com.google.common.base.Throwables;
 import com.google.common.reflect.Reflection;
 import io.keplerfs.Bucket;
+import io.keplerfs.GetOptions;
 import io.keplerfs.InMemoryNetwork;
 import io.keplerfs.KeplerCluster;
 import io.keplerfs.KeplerNode;
+import io.keplerfs.KeplerOptions;
 import io.keplerfs.NotFoundException;
 import io.keplerfs.UnavailableException;
 import io.keplerfs.files.EmbeddedCluster;
@@ -22,6 +24,7 @@ import io.keplerfs.jdbc.UploadSweeper;
 import io.keplerfs.node.Provisioning;
 import io.keplerfs.spring.sweeps.SweepMeters;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
+import io.micrometer.observation.ObservationRegistry;
 import java.io.ByteArrayInputStream;
 import java.net.URI;
 import java.time.Duration;
@@ -128,6 +131,41 @@ class UploadsPropertyTest {
                             () -> assertThat(kepler.bucket("files").stream("").map(file -> file.key()))
                                     .isEqualTo(committed));
         });
+    }
+
+    @Test
+    void aClientDeniesNoFileOfARowInAnEmptyCluster() throws Exception {
+        sql.update("INSERT INTO document VALUES ('documents/a')");
+        try (KeplerNode server = KeplerNode.start(KeplerOptions.inMemory("server", InMemoryNetwork.create())
+                .httpPort(0)
+                .build())) {
+            server.cluster().createBucket("files");
+            Applications.plain()
+                    .withBean(DataSource.class, () -> database)
+                    .withBean(ObservationRegistry.class, ObservationRegistry::create)
+                    .withPropertyValues(
+                            "kepler.mode=client",
+                            "kepler.urls=" + server.httpUri().orElseThrow(),
+                            DOCUMENTS + "path=files/documents/",
+                            DOCUMENTS + "keys=SELECT file_key FROM document")
+                    .run(context -> {
+                        Bucket files = context.getBean(KeplerTemplate.class).bucket("files");
+                        List<ThrowingCallable> reads = List.of(
+                                () -> files.get("documents/a"),
+                                () -> files.exists("documents/a"),
+                                () -> files.snapshot("documents/a", GetOptions.defaults()));
+                        reads.forEach(read -> assertThatThrownBy(read)
+                                .isInstanceOf(UnavailableException.class)
+                                .hasMessageContaining("accept-loss"));
+                        assertThat(files.exists("other/a")).isFalse();
+
+                        files.put("documents/a", new byte[1]);
+
+                        assertThat(files.exists("documents/a")).isTrue();
+                        await().until(() -> health(context).getStatus().equals(Status.UP));
+                        assertThat(files.exists("documents/b")).isFalse();
+                    });
+        }
     }
 
     @Test
