@@ -17,6 +17,7 @@ import io.keplerfs.admin.ClusterAdmin;
 import io.keplerfs.admin.Right;
 import io.keplerfs.admin.Rights;
 import io.keplerfs.base.async.CompletionFailures;
+import io.keplerfs.client.RemoteCluster;
 import io.keplerfs.files.EmbeddedCluster;
 import io.keplerfs.inner.SweptPath;
 import io.keplerfs.inner.UploadPath;
@@ -27,7 +28,9 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ExecutionException;
@@ -46,9 +49,6 @@ import org.slf4j.LoggerFactory;
 public final class Provisioning implements AutoCloseable {
     private static final Duration PAUSE = Duration.ofSeconds(1);
     private static final Duration WATCH_EVERY = Duration.ofSeconds(10);
-
-    /** This outlasts a rolling deploy. A rule that returns later is meant to. */
-    private static final Duration WATCH_FOR = Duration.ofMinutes(10);
 
     private static final Duration LOOK_EVERY = Duration.ofMillis(50);
     private static final Duration READ_TIMEOUT = Duration.ofSeconds(10);
@@ -74,8 +74,8 @@ public final class Provisioning implements AutoCloseable {
     /** Readiness does not wait for these steps. Most wait for a bucket that the application creates, perhaps only once it is ready. */
     private final List<Step> deferred = new CopyOnWriteArrayList<>();
 
-    /** These steps are repeated for some minutes. */
-    private final List<Step> watches = new CopyOnWriteArrayList<>();
+    /** By bucket. These steps are repeated until the end. */
+    private final Map<String, Runnable> watches = new ConcurrentHashMap<>();
 
     private final CountDownLatch created = new CountDownLatch(1);
     private volatile @Nullable Thread thread;
@@ -123,9 +123,12 @@ public final class Provisioning implements AutoCloseable {
             for (BucketInfo listed : cluster.buckets()) {
                 // A listing shows only the shortest notes.
                 Map<String, String> notes = listed.settings().notes();
+                DeclaredExpiry none = new DeclaredExpiry(application, List.of());
                 if (!byBucket.containsKey(listed.name())
-                        && (notes.containsKey(ExpiryNote.RULES) || notes.containsKey(ExpiryNote.ROUND))) {
-                    setExpiry(cluster, listed.name(), new DeclaredExpiry(application, List.of()));
+                        && (notes.containsKey(ExpiryNote.RULES)
+                                || notes.containsKey(ExpiryNote.ROUND)
+                                || none.proposalIn(listed.settings()).isPresent())) {
+                    setExpiry(cluster, listed.name(), none);
                 }
             }
         };
@@ -139,9 +142,12 @@ public final class Provisioning implements AutoCloseable {
                 new CompletableFuture<>());
     }
 
-    /** Keeps a node from denying a file of the path while the verdict has an obstacle. The result ends that. */
+    /** Keeps a node or a client from denying a file of the path while the verdict has an obstacle. The result ends that. */
     public static Runnable expectFiles(KeplerCluster cluster, UploadPath path, SweptPath.Verdict verdict) {
-        return cluster instanceof EmbeddedCluster node ? node.expectFiles(path, verdict) : () -> {};
+        if (cluster instanceof EmbeddedCluster node) {
+            return node.expectFiles(path, verdict);
+        }
+        return cluster instanceof RemoteCluster client ? client.expectFiles(path, verdict) : () -> {};
     }
 
     /** Calls through a node that miss the bucket wait for the returned future. */
@@ -153,31 +159,50 @@ public final class Provisioning implements AutoCloseable {
         return ended;
     }
 
-    /** An instance with the old properties may still restart in a rolling deploy. So the rules that end here stay under watch. */
+    /** An instance with other properties may restart at any time. So a bucket in which a rule has ended stays under watch. */
     private void setExpiry(KeplerCluster cluster, String bucket, DeclaredExpiry declared) throws KeplerException {
-        List<ExpiryRule> ended = declared.stricterIn(cluster.bucketInfo(bucket).settings());
-        changeExpiry(cluster, bucket, declared::applyTo);
-        if (!ended.isEmpty()) {
-            log.info("the properties no longer have these expiry rules of bucket {}: {}", bucket, ended);
-            watches.add(new Step(
-                    "former expiry rules of bucket " + bucket,
-                    () -> changeExpiry(cluster, bucket, settings -> declared.endAgain(ended, settings)),
-                    new CompletableFuture<>()));
-        }
-    }
-
-    /** Rules that the cluster refuses must not keep the application from being ready, because its rollout would stop. */
-    private static void changeExpiry(KeplerCluster cluster, String bucket, UnaryOperator<BucketSettings> change)
-            throws KeplerException {
+        BucketSettings before = cluster.bucketInfo(bucket).settings();
+        List<ExpiryRule> ended = declared.stricterIn(before);
+        UUID id = UUID.randomUUID();
+        BucketSettings after = before;
         try {
-            BucketSettings present = cluster.bucketInfo(bucket).settings();
-            if (!change.apply(present).equals(present)) {
-                cluster.changeBucket(bucket, change);
-            }
+            after = change(cluster, bucket, before, settings -> declared.propose(id, declared.applyTo(settings)));
         } catch (InvalidRequestException | IllegalArgumentException refused) {
+            // Rules that the cluster refuses must not keep the application from being ready, because its rollout would
+            // stop.
             log.warn(
                     "the expiry rules of bucket {} are not set, until a later start: {}", bucket, refused.getMessage());
         }
+        if (!ended.isEmpty()) {
+            log.info("the properties no longer have these expiry rules of bucket {}: {}", bucket, ended);
+        }
+        if (declared.isWaitingIn(after)) {
+            log.info(
+                    "the new expiry rules of bucket {} are set once no instance without them has run for a minute or two",
+                    bucket);
+        }
+        if (declared.proposalIn(after).isPresent()) {
+            ExpiryWatch watch = new ExpiryWatch(declared);
+            watches.put(bucket, () -> look(cluster, bucket, watch));
+        }
+    }
+
+    private static void look(KeplerCluster cluster, String bucket, ExpiryWatch watch) {
+        try {
+            BucketSettings present = cluster.bucketInfo(bucket).settings();
+            var unused = change(cluster, bucket, present, watch.look(present));
+        } catch (KeplerException | IllegalArgumentException failed) {
+            watch.missLook();
+            log.debug("the expiry rules of bucket {} are checked again later: {}", bucket, failed.getMessage());
+        }
+    }
+
+    private static BucketSettings change(
+            KeplerCluster cluster, String bucket, BucketSettings present, UnaryOperator<BucketSettings> change)
+            throws KeplerException {
+        return change.apply(present).equals(present)
+                ? present
+                : cluster.changeBucket(bucket, change).settings();
     }
 
     void addKey(EmbeddedCluster cluster, String id, String secret) {
@@ -242,7 +267,7 @@ public final class Provisioning implements AutoCloseable {
     }
 
     private void runDeferred() throws InterruptedException {
-        Duration watched = Duration.ZERO;
+        Duration unwatched = Duration.ZERO;
         while (!closed) {
             for (Step step : List.copyOf(deferred)) {
                 deferred.remove(step);
@@ -250,26 +275,16 @@ public final class Provisioning implements AutoCloseable {
                     deferred.add(step);
                 }
             }
-            boolean isWatching = !watches.isEmpty() && watched.compareTo(WATCH_FOR) < 0;
-            if (deferred.isEmpty() && !isWatching) {
+            if (deferred.isEmpty() && watches.isEmpty()) {
                 return;
             }
             Duration pause = deferred.isEmpty() ? WATCH_EVERY : PAUSE;
             TimeUnit.MILLISECONDS.sleep(pause.toMillis());
-            watched = watched.plus(pause);
-            if (isWatching) {
-                watches.forEach(Provisioning::watch);
+            unwatched = unwatched.plus(pause);
+            if (unwatched.compareTo(WATCH_EVERY) >= 0) {
+                unwatched = Duration.ZERO;
+                watches.values().forEach(Runnable::run);
             }
-        }
-    }
-
-    private static void watch(Step step) {
-        try {
-            step.creation().run();
-        } catch (KeplerException | ExecutionException failed) {
-            log.debug("{} are checked again later: {}", step.name(), failed.getMessage());
-        } catch (InterruptedException closing) {
-            Thread.currentThread().interrupt();
         }
     }
 
