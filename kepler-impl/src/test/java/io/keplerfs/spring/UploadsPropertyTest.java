@@ -162,7 +162,9 @@ class UploadsPropertyTest {
                         files.put("documents/a", new byte[1]);
 
                         assertThat(files.exists("documents/a")).isTrue();
-                        await().until(() -> health(context).getStatus().equals(Status.UP));
+                        // A write repeats the check at once. Otherwise it rests for twenty times its duration.
+                        await().ignoreExceptions()
+                                .untilAsserted(() -> store(context.getBean(KeplerTemplate.class), "documents/"));
                         assertThat(files.exists("documents/b")).isFalse();
                     });
         }
