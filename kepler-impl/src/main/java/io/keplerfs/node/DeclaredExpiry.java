@@ -1,11 +1,13 @@
 package io.keplerfs.node;
 
+import com.google.common.primitives.Longs;
 import io.keplerfs.BucketSettings;
 import io.keplerfs.ExpiryRule;
 import io.keplerfs.text.ExpiryNote;
+import java.time.Duration;
+import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
-import java.util.UUID;
 import java.util.stream.Stream;
 import org.jspecify.annotations.NullMarked;
 
@@ -21,7 +23,28 @@ import org.jspecify.annotations.NullMarked;
  */
 @NullMarked
 record DeclaredExpiry(String application, List<ExpiryRule> rules) {
-    /** What a start does. It sets the declared rules that need no proposal, and removes those that the application has declared before. */
+    /**
+     * A start has not watched the proposal, so it takes only one that is much older than those that {@link ExpiryWatch} takes. Without
+     * that, an application whose instances live briefly would never set a rule.
+     */
+    private static final Duration OLD_PROPOSAL = Duration.ofMinutes(10);
+
+    /** What a start does. */
+    BucketSettings start(Instant now, BucketSettings before) {
+        BucketSettings settings = objectIn(applyTo(before));
+        String proposal = proposalIn(settings).orElse("");
+        Long millis = Longs.tryParse(proposal.replaceFirst(" .*", ""));
+        if (millis == null || !proposedIn(settings).containsAll(rules)) {
+            return propose(now, settings);
+        }
+        Instant proposedAt = Instant.ofEpochMilli(millis);
+        if (proposedAt.isAfter(now.plus(OLD_PROPOSAL))) {
+            return propose(now, settings); // A wrong clock has dated it.
+        }
+        return proposedAt.isBefore(now.minus(OLD_PROPOSAL)) ? advance(proposal, now, settings) : settings;
+    }
+
+    /** Sets the declared rules that need no proposal, and removes those that the application has declared before. */
     BucketSettings applyTo(BucketSettings settings) {
         if (proposalIn(settings).isEmpty()) {
             return set(rules, settings);
@@ -67,19 +90,21 @@ record DeclaredExpiry(String application, List<ExpiryRule> rules) {
      * Takes the next step for the waiting rules. It sets them if they were proposed, and otherwise proposes them.
      *
      * @param lasting the text that the proposal has had for long enough. Nothing happens if that has changed
-     * @param id tells a new proposal from an equal one that was erased
+     * @param now dates a new proposal, which also tells it from an equal one that was erased
      */
-    BucketSettings advance(String lasting, UUID id, BucketSettings settings) {
+    BucketSettings advance(String lasting, Instant now, BucketSettings settings) {
         if (!isWaitingIn(settings) || !proposalIn(settings).equals(Optional.of(lasting))) {
             return settings;
         }
         return proposedIn(settings).containsAll(rules)
                 ? set(rules, settings).withNote(noteOfProposal(), "")
-                : propose(id, settings);
+                : propose(now, settings);
     }
 
-    BucketSettings propose(UUID id, BucketSettings settings) {
-        return isWaitingIn(settings) ? settings.withNote(noteOfProposal(), id + " " + textOf(rules)) : settings;
+    private BucketSettings propose(Instant now, BucketSettings settings) {
+        return isWaitingIn(settings)
+                ? settings.withNote(noteOfProposal(), now.toEpochMilli() + " " + textOf(rules))
+                : settings;
     }
 
     /** The note of another application keeps no rule, because that may be this one under an earlier name. */
@@ -120,7 +145,7 @@ record DeclaredExpiry(String application, List<ExpiryRule> rules) {
         return ExpiryNote.OF_APPLICATION + application;
     }
 
-    /** It has an id, a space and the rules. */
+    /** It has its date in milliseconds, a space and the rules. */
     private String noteOfProposal() {
         return note() + "/proposal";
     }

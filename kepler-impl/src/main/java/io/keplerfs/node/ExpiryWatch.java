@@ -1,7 +1,7 @@
 package io.keplerfs.node;
 
 import io.keplerfs.BucketSettings;
-import java.util.UUID;
+import java.time.Instant;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.NullMarked;
 
@@ -20,15 +20,14 @@ final class ExpiryWatch {
     }
 
     /** Counts one look at the settings, and returns the change that is due. */
-    UnaryOperator<BucketSettings> look(BucketSettings present) {
+    UnaryOperator<BucketSettings> look(BucketSettings present, Instant now) {
         String proposal = declared.proposalIn(present).orElse("");
         looks = proposal.equals(seen) ? Math.min(looks + 1, LOOKS) : 0;
         seen = proposal;
         if (looks < LOOKS) {
             return declared::objectIn;
         }
-        UUID id = UUID.randomUUID();
-        return settings -> declared.advance(proposal, id, declared.objectIn(settings));
+        return settings -> declared.advance(proposal, now, declared.objectIn(settings));
     }
 
     /** What has kept this instance from looking may have kept the others from objecting. */

@@ -19,16 +19,17 @@ import io.keplerfs.admin.Rights;
 import io.keplerfs.base.async.CompletionFailures;
 import io.keplerfs.client.RemoteCluster;
 import io.keplerfs.files.EmbeddedCluster;
+import io.keplerfs.inner.InnerBucket;
 import io.keplerfs.inner.SweptPath;
 import io.keplerfs.inner.UploadPath;
 import io.keplerfs.text.ExpiryNote;
 import io.keplerfs.text.Placeholders;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
-import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -77,6 +78,7 @@ public final class Provisioning implements AutoCloseable {
     /** By bucket. These steps are repeated until the end. */
     private final Map<String, Runnable> watches = new ConcurrentHashMap<>();
 
+    private final Duration watchEvery;
     private final CountDownLatch created = new CountDownLatch(1);
     private volatile @Nullable Thread thread;
     private volatile boolean closed;
@@ -85,6 +87,14 @@ public final class Provisioning implements AutoCloseable {
     private volatile Supplier<Optional<String>> backup = Optional::empty;
     private volatile Supplier<Optional<String>> further = Optional::empty;
     private volatile Supplier<Optional<String>> knownLoss = Optional::empty;
+
+    public Provisioning() {
+        this(WATCH_EVERY);
+    }
+
+    Provisioning(Duration watchEvery) {
+        this.watchEvery = watchEvery;
+    }
 
     /** Creates nothing while there is a reason, because an empty bucket would hide that its files are still to be restored. */
     void waitWhile(Supplier<Optional<String>> reason) {
@@ -163,10 +173,10 @@ public final class Provisioning implements AutoCloseable {
     private void setExpiry(KeplerCluster cluster, String bucket, DeclaredExpiry declared) throws KeplerException {
         BucketSettings before = cluster.bucketInfo(bucket).settings();
         List<ExpiryRule> ended = declared.stricterIn(before);
-        UUID id = UUID.randomUUID();
+        Instant now = dateFor(cluster, bucket, declared, before);
         BucketSettings after = before;
         try {
-            after = change(cluster, bucket, before, settings -> declared.propose(id, declared.applyTo(settings)));
+            after = change(cluster, bucket, before, settings -> declared.start(now, settings));
         } catch (InvalidRequestException | IllegalArgumentException refused) {
             // Rules that the cluster refuses must not keep the application from being ready, because its rollout would
             // stop.
@@ -178,23 +188,39 @@ public final class Provisioning implements AutoCloseable {
         }
         if (declared.isWaitingIn(after)) {
             log.info(
-                    "the new expiry rules of bucket {} are set once no instance without them has run for a minute or two",
+                    "the new expiry rules of bucket {} are set once no instance without them has run for a minute or two."
+                            + " If this instance ends earlier, a start after ten minutes sets them",
                     bucket);
         }
         if (declared.proposalIn(after).isPresent()) {
             ExpiryWatch watch = new ExpiryWatch(declared);
-            watches.put(bucket, () -> look(cluster, bucket, watch));
+            watches.put(bucket, () -> look(cluster, bucket, declared, watch));
         }
     }
 
-    private static void look(KeplerCluster cluster, String bucket, ExpiryWatch watch) {
+    private static void look(KeplerCluster cluster, String bucket, DeclaredExpiry declared, ExpiryWatch watch) {
         try {
             BucketSettings present = cluster.bucketInfo(bucket).settings();
-            var unused = change(cluster, bucket, present, watch.look(present));
+            Instant now = dateFor(cluster, bucket, declared, present);
+            var unused = change(cluster, bucket, present, watch.look(present, now));
         } catch (KeplerException | IllegalArgumentException failed) {
             watch.missLook();
             log.debug("the expiry rules of bucket {} are checked again later: {}", bucket, failed.getMessage());
         }
+    }
+
+    /** The date of the cluster if a rule waits. A cluster that does not tell it must not hold up the removal of another rule. */
+    private static Instant dateFor(
+            KeplerCluster cluster, String bucket, DeclaredExpiry declared, BucketSettings present) {
+        Optional<InnerBucket> inner = InnerBucket.of(cluster.bucket(bucket));
+        if (inner.isPresent() && declared.isWaitingIn(present)) {
+            try {
+                return Waiting.forResult(inner.get().agreedDateAsync());
+            } catch (KeplerException unknown) {
+                log.debug("the own clock dates the expiry rules of bucket {}: {}", bucket, unknown.getMessage());
+            }
+        }
+        return Instant.now();
     }
 
     private static BucketSettings change(
@@ -278,10 +304,10 @@ public final class Provisioning implements AutoCloseable {
             if (deferred.isEmpty() && watches.isEmpty()) {
                 return;
             }
-            Duration pause = deferred.isEmpty() ? WATCH_EVERY : PAUSE;
+            Duration pause = deferred.isEmpty() ? watchEvery : PAUSE;
             TimeUnit.MILLISECONDS.sleep(pause.toMillis());
             unwatched = unwatched.plus(pause);
-            if (unwatched.compareTo(WATCH_EVERY) >= 0) {
+            if (unwatched.compareTo(watchEvery) >= 0) {
                 unwatched = Duration.ZERO;
                 watches.values().forEach(Runnable::run);
             }

@@ -6,9 +6,9 @@ import io.keplerfs.BucketSettings;
 import io.keplerfs.ExpiryRule;
 import io.keplerfs.restore.RestorePlan;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.UUID;
 import java.util.stream.Stream;
 import org.jspecify.annotations.NullMarked;
 import org.junit.jupiter.api.Test;
@@ -69,7 +69,8 @@ class DeclaredExpiryTest {
         List<BucketSettings> states = new ArrayList<>(List.of(first));
         for (int round = 0; round < rounds; round++) {
             for (ExpiryWatch watch : watches) {
-                states.add(watch.look(last(states)).apply(last(states)));
+                states.add(watch.look(last(states), Instant.EPOCH.plusSeconds(states.size()))
+                        .apply(last(states)));
             }
         }
         return states;
@@ -80,7 +81,7 @@ class DeclaredExpiryTest {
     }
 
     private static BucketSettings start(DeclaredExpiry instance, BucketSettings settings) {
-        return instance.propose(UUID.randomUUID(), instance.applyTo(settings));
+        return instance.start(Instant.EPOCH, settings);
     }
 
     @Test
