@@ -52,8 +52,8 @@ public final class KeplerOutbox implements AutoCloseable {
     }
 
     /**
-     * Creates the table {@code kepler_outbox}, unless it exists. Several instances may call this at once. docs/java/outbox.md has the
-     * statement for migration tools.
+     * Creates the tables {@code kepler_outbox} and {@code kepler_outbox_id}, unless they exist. Several instances may call this at once.
+     * docs/java/outbox.md has the statements for migration tools.
      */
     public static void createTable(DataSource database) throws SQLException {
         outsideTransaction(() -> {

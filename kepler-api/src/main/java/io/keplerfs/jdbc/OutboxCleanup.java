@@ -32,6 +32,9 @@ import org.jspecify.annotations.NullMarked;
 record OutboxCleanup(OutboxTable table, String mark, KeplerCluster cluster, Duration minimumAge) {
     private static final System.Logger log = System.getLogger(KeplerOutbox.class.getName());
 
+    /** Limits the log of one run, for each bucket. */
+    private static final int MOST_NAMED = 100;
+
     /** What fails stays for the next run. */
     void run(BooleanSupplier stop) {
         try {
@@ -45,12 +48,16 @@ record OutboxCleanup(OutboxTable table, String mark, KeplerCluster cluster, Dura
 
     private void clean(Bucket bucket, BooleanSupplier stop) {
         Optional<ListOptions> next = Optional.of(ListOptions.prefix(""));
+        int named = 0;
         try {
             while (next.isPresent() && !stop.getAsBoolean()) {
                 PartUploadPage page = bucket.partUploads().listPage(next.get());
                 for (PartUploadInfo upload : page.uploads()) {
-                    if (OutboxNote.tableOf(upload).equals(Optional.of(mark)) && !stop.getAsBoolean()) {
+                    Optional<String> owner = OutboxNote.tableOf(upload).filter(any -> !stop.getAsBoolean());
+                    if (owner.equals(Optional.of(mark))) {
                         abortIfRolledBack(bucket, upload, stop);
+                    } else if (owner.isPresent() && named < MOST_NAMED && nameIfLeftOver(bucket, upload)) {
+                        named++;
                     }
                 }
                 next = page.next().map(next.get()::withAfter);
@@ -75,6 +82,26 @@ record OutboxCleanup(OutboxTable table, String mark, KeplerCluster cluster, Dura
         }
     }
 
+    /** Only its own table tells whether the upload is needed. An outbox of that table would have ended it long before. */
+    private boolean nameIfLeftOver(Bucket bucket, PartUploadInfo upload) {
+        boolean isLeftOver = upload.begunAt().plus(minimumAge.multipliedBy(2)).isBefore(Instant.now());
+        if (isLeftOver) {
+            log.log(
+                    Level.WARNING,
+                    oneLine(
+                            "upload " + upload.id() + " of " + bucket.name() + "/" + upload.key() + " has waited since "
+                                    + upload.begunAt()
+                                    + " for the outbox of another or a former database. If no table kepler_outbox"
+                                    + " has a row with this upload_id, remove it with bucket.partUploads().get(key, id).abort()"));
+        }
+        return isLeftOver;
+    }
+
+    /** A key may have line breaks. */
+    private static String oneLine(String text) {
+        return text.replaceAll("\\R|\\p{Cc}", " ");
+    }
+
     /** One wrong clock must not make an upload old. */
     private static Instant dateOf(Bucket bucket) throws KeplerException {
         Optional<InnerBucket> inner = InnerBucket.of(bucket);
@@ -85,6 +112,6 @@ record OutboxCleanup(OutboxTable table, String mark, KeplerCluster cluster, Dura
         log.log(
                 stop.getAsBoolean() ? Level.DEBUG : Level.WARNING,
                 "uploads of transactions that were rolled back may stay for another day: "
-                        + failure.toString().replaceAll("\\R|\\p{Cc}", " ")); // a key may have line breaks
+                        + oneLine(failure.toString()));
     }
 }

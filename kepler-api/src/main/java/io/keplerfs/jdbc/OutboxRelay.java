@@ -28,8 +28,8 @@ final class OutboxRelay {
     /** The relay leaves a row to its writer for at least this long, so that the instances seldom do the same work. */
     private static final Duration HEAD_START = Duration.ofSeconds(2);
 
-    /** The first cleanup comes early, so that an instance that restarts often cleans up too. */
-    private static final Duration FIRST_CLEANUP = Duration.ofMinutes(10);
+    /** The first cleanup comes early, so that an instance that lives briefly cleans up too. */
+    private static final Duration FIRST_CLEANUP = Duration.ofSeconds(10);
 
     private static final Duration CLEANUP_EVERY = Duration.ofDays(1);
 

@@ -3,6 +3,7 @@ package io.keplerfs.jdbc;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.keplerfs.jdbc.TableName.Call;
+import java.lang.System.Logger.Level;
 import java.net.URLDecoder;
 import java.net.URLEncoder;
 import java.sql.Connection;
@@ -11,6 +12,7 @@ import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.UUID;
 import javax.sql.DataSource;
 
@@ -24,6 +26,11 @@ record OutboxTable(DataSource database, TableName name) {
     /** A key is stored URL-encoded, because some databases refuse or change some characters. 1024 bytes become up to 3072. */
     private static final String CREATE = "CREATE TABLE kepler_outbox (id %s, bucket VARCHAR(63) NOT NULL,"
             + " file_key VARCHAR(3072) NOT NULL, upload_id VARCHAR(32) NOT NULL, writer VARCHAR(36) NOT NULL)";
+
+    /** The id has a table of its own, because earlier releases count each row of the outbox as pending. */
+    private static final String CREATE_ID = "CREATE TABLE %s (id INT PRIMARY KEY, mark VARCHAR(36) NOT NULL)";
+
+    private static final System.Logger log = System.getLogger(KeplerOutbox.class.getName());
 
     private static final String SELECT = "SELECT id, bucket, file_key, upload_id, writer FROM ";
 
@@ -52,6 +59,12 @@ record OutboxTable(DataSource database, TableName name) {
         }
         TableCreation.unlessPresent(
                 this::check, () -> run(CREATE.formatted(idColumn(product)), PreparedStatement::execute));
+        try {
+            TableCreation.unlessPresent(
+                    this::storedId, () -> run(CREATE_ID.formatted(idTable()), PreparedStatement::execute));
+        } catch (SQLException refused) {
+            log.log(Level.WARNING, "cannot create the table kepler_outbox_id: " + refused.getMessage());
+        }
     }
 
     private static String idColumn(String product) {
@@ -95,18 +108,56 @@ record OutboxTable(DataSource database, TableName name) {
     }
 
     /**
-     * Stands for this table in the notes of its uploads. A copy of the database at another address has another mark, so it aborts none of
-     * them. The credentials and parameters of the URL do not count. Call it after {@link #check}.
+     * Stands for this table in the notes of its uploads. It follows the database to another address. A copy of the database under another
+     * name has another mark, so it aborts none of them. Call it after {@link #check}.
      */
     String mark() throws SQLException {
+        Optional<String> id = ownId();
         try (Connection connection = database.getConnection()) {
             String place = Transactions.commit(connection, () -> {
                 String url = String.valueOf(connection.getMetaData().getURL());
-                return url.replaceFirst("[?;].*", "").replaceFirst(".*@", "") + " " + connection.getCatalog();
+                String address = url.replaceFirst("[?;].*", "").replaceFirst(".*@", "");
+                return id.orElse(address) + " " + connection.getCatalog();
             });
             return UUID.nameUUIDFromBytes((place + " " + name.sql()).getBytes(UTF_8))
                     .toString();
         }
+    }
+
+    /** Draws the id of this database, unless it has one. Empty if it cannot have one, as with a schema that lacks the table. */
+    private Optional<String> ownId() {
+        try {
+            Optional<String> stored = storedId();
+            return stored.isPresent() ? stored : drawId();
+        } catch (SQLException failed) {
+            log.log(
+                    Level.WARNING,
+                    "the outbox recognizes its uploads only by the address of the database. Create the table kepler_outbox_id"
+                            + " as in docs/java/outbox.md, and grant SELECT and INSERT on it: " + failed.getMessage());
+            return Optional.empty();
+        }
+    }
+
+    private Optional<String> drawId() throws SQLException {
+        String id = UUID.randomUUID().toString();
+        try {
+            run("INSERT INTO " + idTable() + " (id, mark) VALUES (1, '" + id + "')", PreparedStatement::execute);
+            return Optional.of(id);
+        } catch (SQLException refused) {
+            return Optional.of(storedId().orElseThrow(() -> refused)); // another instance may have been faster
+        }
+    }
+
+    private Optional<String> storedId() throws SQLException {
+        return run("SELECT mark FROM " + idTable() + " WHERE id = 1", statement -> {
+            try (ResultSet found = statement.executeQuery()) {
+                return found.next() ? Optional.ofNullable(found.getString(1)) : Optional.empty();
+            }
+        });
+    }
+
+    private String idTable() {
+        return name.sql() + "_id";
     }
 
     /** First waits for each open transaction that has put this file, because its row is not visible yet. */

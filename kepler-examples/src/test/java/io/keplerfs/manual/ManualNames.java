@@ -13,7 +13,12 @@ import java.util.stream.Stream;
 record ManualNames(Manual manual) {
     /** Tables of the database, the prefixes of families, and a metric that the manual names only as a replaced one. */
     private static final Set<String> NO_METRICS = Set.of(
-            "kepler_outbox", "kepler_seeds", "kepler_http", "kepler_s3", "kepler_http_refused_connections_total");
+            "kepler_outbox",
+            "kepler_outbox_id",
+            "kepler_seeds",
+            "kepler_http",
+            "kepler_s3",
+            "kepler_http_refused_connections_total");
 
     private static final Pattern CALL =
             Pattern.compile("`(GET|PUT|POST|DELETE|PATCH)?( ?(?:/|\\{path})[^`? ]*)?(?:\\?([^` ]*))?`(, )?");

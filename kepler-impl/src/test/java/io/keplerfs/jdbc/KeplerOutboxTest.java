@@ -7,6 +7,7 @@ import static org.awaitility.Awaitility.await;
 import static org.mockito.AdditionalAnswers.delegatesTo;
 import static org.mockito.ArgumentMatchers.any;
 import static org.mockito.Mockito.RETURNS_DEEP_STUBS;
+import static org.mockito.Mockito.doReturn;
 import static org.mockito.Mockito.doThrow;
 import static org.mockito.Mockito.mock;
 import static org.mockito.Mockito.when;
@@ -31,11 +32,14 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
 import java.sql.Connection;
+import java.sql.DatabaseMetaData;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Predicate;
+import java.util.logging.Logger;
 import javax.sql.DataSource;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
@@ -87,6 +91,7 @@ class KeplerOutboxTest {
         transaction.rollback();
         transaction.setAutoCommit(true);
         transaction.createStatement().execute("DROP TABLE IF EXISTS kepler_outbox");
+        transaction.createStatement().execute("DROP TABLE IF EXISTS kepler_outbox_id");
         transaction.close();
     }
 
@@ -163,6 +168,80 @@ class KeplerOutboxTest {
         assertThat(bucket.partUploads().list(""))
                 .extracting(PartUploadInfo::key)
                 .containsExactlyInAnyOrder("of nobody", "committed");
+    }
+
+    /** The mark of a database whose connections report this URL. */
+    private static String markAt(String url, DataSource source) throws SQLException {
+        DataSource proxy = mock(DataSource.class);
+        when(proxy.getConnection()).thenAnswer(call -> {
+            Connection real = source.getConnection();
+            DatabaseMetaData described = mock(DatabaseMetaData.class, delegatesTo(real.getMetaData()));
+            doReturn(url).when(described).getURL();
+            Connection connection = mock(Connection.class, delegatesTo(real));
+            doReturn(described).when(connection).getMetaData();
+            return connection;
+        });
+        OutboxTable found = new OutboxTable(proxy);
+        found.check();
+        return found.mark();
+    }
+
+    @Test
+    void theMarkFollowsTheDatabaseAndNotItsAddress() throws Exception {
+        String mark = markAt("jdbc:sidecar", database);
+        assertThat(markAt("jdbc:pooler", database)).isEqualTo(mark);
+        assertThat(outbox.pending()).isZero();
+
+        transaction.createStatement().execute("DELETE FROM kepler_outbox_id");
+        transaction.commit();
+        assertThat(markAt("jdbc:sidecar", database)).isNotEqualTo(mark);
+    }
+
+    @Test
+    void theMarkIsTheAddressInASchemaWithoutTheTableOfTheId() throws Exception {
+        transaction.createStatement().execute("DROP TABLE kepler_outbox_id");
+        transaction.commit();
+
+        assertThat(markAt("jdbc:one", database))
+                .isEqualTo(markAt("jdbc:one", database))
+                .isNotEqualTo(markAt("jdbc:other", database));
+    }
+
+    @Test
+    void theCleanupNamesTheOldUploadsOfAnotherTable() throws Exception {
+        outbox.put(transaction, bucket, "left over", text(""));
+        transaction.rollback();
+        String id = bucket.partUploads().list("").iterator().next().id();
+        List<String> warnings = new CopyOnWriteArrayList<>();
+        Logger log = Logger.getLogger(KeplerOutbox.class.getName());
+        log.setFilter(line -> warnings.add(line.getMessage()));
+        try {
+            cleanUp("another table", Duration.ofDays(7));
+            assertThat(warnings).noneMatch(line -> line.contains(id));
+            cleanUp("another table", ANY_AGE);
+        } finally {
+            log.setFilter(null);
+        }
+
+        assertThat(warnings).anyMatch(line -> line.contains(id));
+        assertThat(bucket.partUploads().list("")).hasSize(1);
+    }
+
+    @Test
+    void theCleanupRunsInAnInstanceThatLivesBriefly() throws Exception {
+        table.check();
+        outbox.put(transaction, bucket, "rolled back", text(""));
+        transaction.rollback();
+        OutboxCleanup cleanup = new OutboxCleanup(table, table.mark(), node.cluster(), ANY_AGE);
+        OutboxRelay relay = new OutboxRelay(table, node.cluster(), "job", cleanup);
+
+        relay.start();
+        try {
+            await().atMost(PATIENCE)
+                    .until(() -> !bucket.partUploads().list("").iterator().hasNext());
+        } finally {
+            relay.stop();
+        }
     }
 
     @Test
