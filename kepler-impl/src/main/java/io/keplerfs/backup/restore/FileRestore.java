@@ -165,14 +165,18 @@ record FileRestore(
 
     /** A marker that is older than the copy has come from a rebuild. */
     private boolean wasDeleted(String key, Site.Entry copy) throws KeplerException {
-        if (plan.present().versioning() == BucketSettings.Versioning.OFF) {
-            return deletes.of(key) == ClientDeletes.Answer.DELETED;
-        }
+        Optional<FileVersion> marker = markerOf(key);
         Instant writtenAt = copy.origin().map(Origin::writtenAt).orElse(Instant.EPOCH);
-        return bucket.versions()
-                .find(key, Optional.empty())
-                .filter(newest -> newest.marker() && newest.file().modifiedAt().isAfter(writtenAt))
-                .isPresent();
+        return marker.isPresent()
+                ? marker.get().file().modifiedAt().isAfter(writtenAt)
+                : deletes.of(key) == ClientDeletes.Answer.DELETED;
+    }
+
+    /** Even a bucket with versions has none after the removal of all versions of the file. */
+    private Optional<FileVersion> markerOf(String key) throws KeplerException {
+        return plan.present().versioning() == BucketSettings.Versioning.OFF
+                ? Optional.empty()
+                : bucket.versions().find(key, Optional.empty()).filter(FileVersion::marker);
     }
 
     /** Without a delete marker, a deleted file looks like one that the bucket has lost or never had. */
@@ -180,16 +184,12 @@ record FileRestore(
         if (stage == Stage.NEW) {
             return "";
         }
-        Optional<FileVersion> marker = plan.present().versioning() == BucketSettings.Versioning.OFF
-                ? Optional.empty()
-                : bucket.versions().find(key, Optional.empty()).filter(FileVersion::marker);
+        Optional<FileVersion> marker = markerOf(key);
         if (marker.isPresent()) {
             return Remark.UNDONE_DELETE.addTo(
                     "it was deleted at " + marker.get().file().modifiedAt());
         } else if (stage == Stage.LIVE) {
             return Remark.UNDONE_DELETE.addTo("it was lost or deleted");
-        } else if (plan.present().versioning() == BucketSettings.Versioning.ON) {
-            return "";
         }
         String doubt = "it was not restored before, or a client has deleted it since";
         return switch (deletes.of(key)) {

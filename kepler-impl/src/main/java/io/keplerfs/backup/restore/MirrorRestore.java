@@ -284,7 +284,7 @@ record MirrorRestore(
                 ? Instant.EPOCH
                 : walk.insist(() -> FileComparison.rebuiltBefore(cluster, found.get(), claim, clock));
         // Whoever names a file or a time, or restores into the original bucket, wants deleted files back.
-        boolean keepsDeletes = stage != Stage.NEW
+        boolean keepsDeletes = ofGaps != Stage.NEW
                 && !ownsBackup
                 && exact.isEmpty()
                 && options.key().isEmpty()

@@ -10,8 +10,10 @@ import static org.mockito.Mockito.doThrow;
 import static org.mockito.Mockito.mock;
 
 import com.google.common.util.concurrent.MoreExecutors;
+import io.keplerfs.Bucket;
 import io.keplerfs.BucketSettings;
 import io.keplerfs.BucketSettings.Versioning;
+import io.keplerfs.DeleteOptions;
 import io.keplerfs.ForbiddenException;
 import io.keplerfs.KeplerCluster;
 import io.keplerfs.ListOptions;
@@ -703,6 +705,39 @@ class ConfigBackupTest {
             story.copy(story.fresh).restore(MirrorCopy.RestoreOptions.defaults(), any -> {});
 
             assertThat(story.fresh.bucket("photos").exists("a")).isFalse();
+        });
+    }
+
+    @Test
+    void aSecondRestoreKnowsTheRemovalOfAllVersions() {
+        tell(27, Optional.of(BucketSettings.DEFAULTS.withVersioning(Versioning.ON)), story -> {
+            story.offsite.bucket("photos").delete("b");
+            story.copy(story.fresh).restore(MirrorCopy.RestoreOptions.defaults(), any -> {});
+            Bucket photos = story.fresh.bucket("photos");
+            photos.versions().delete("a", photos.find("a").orElseThrow().version(), DeleteOptions.defaults());
+
+            story.copy(story.fresh).restore(MirrorCopy.RestoreOptions.defaults(), any -> {});
+            assertThat(photos.exists("a")).isFalse();
+
+            List<MirrorCopy.Finding> findings = new ArrayList<>();
+            story.copy(story.fresh).restore(MirrorCopy.RestoreOptions.defaults().withKey("a"), findings::add);
+            assertThat(photos.exists("a")).isTrue();
+            assertThat(findings).anyMatch(one -> Remark.UNDONE_DELETE.isIn(one.detail()));
+        });
+    }
+
+    @Test
+    void aSecondRestoreUnderAnotherNameUndoesNoDelete() {
+        tell(27, Optional.of(BucketSettings.DEFAULTS), story -> {
+            SiteCopy spare = new SiteCopy(story.fresh, "spare", new KeplerSite(story.offsite, "photos"), story.link());
+            assertThat(spare.restore(MirrorCopy.RestoreOptions.defaults(), any -> {})
+                            .count(Outcome.RESTORED))
+                    .isEqualTo(3);
+            story.fresh.bucket("spare").delete("a");
+
+            spare.restore(MirrorCopy.RestoreOptions.defaults(), any -> {});
+
+            assertThat(story.fresh.bucket("spare").exists("a")).isFalse();
         });
     }
 
