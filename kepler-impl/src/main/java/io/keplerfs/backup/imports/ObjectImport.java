@@ -87,7 +87,11 @@ record ObjectImport(
 
     private Result copy(S3Source.Listed listed, PutOptions condition) throws IOException {
         if (options.isDryRun()) {
-            S3Source.Protection protection = source.protectionOf(listed);
+            Optional<S3Source.Protection> found = source.protectionOf(listed);
+            if (found.isEmpty()) {
+                return vanished(listed);
+            }
+            S3Source.Protection protection = found.get();
             RestorePlan rules = plan.get();
             refuseInTheClear(protection.isEncrypted(), rules);
             if (!protection.hold().equals(Hold.NONE) && !rules.present().holds()) {

@@ -178,11 +178,7 @@ final class ErrorAnswer extends IOException {
         } else if (status == 412 || OF_A_CONDITION.contains(code) || is("NoSuchUpload")) {
             return new PreconditionFailedException(site + " has changed meanwhile: " + getMessage(), this);
         } else if (is("InvalidObjectState")) {
-            return new InvalidRequestException(
-                    "the object is archived in " + site
-                            + ". Restore it there first, as with 'aws s3api restore-object',"
-                            + " wait until it can be read, and repeat the call: " + getMessage(),
-                    this);
+            return new InvalidRequestException(archivedIn(site) + ": " + getMessage(), this);
         } else if (status == 407) {
             return new ForbiddenException(
                     "the proxy of " + site + " refuses the login. Give it in the field 'proxy': " + getMessage(), this);
@@ -205,5 +201,10 @@ final class ErrorAnswer extends IOException {
 
     InvalidRequestException asRefusedFile(String site) {
         return new InvalidRequestException(site + " refuses this file: " + getMessage(), this);
+    }
+
+    static String archivedIn(String site) {
+        return "the object is archived in " + site + ". Restore it there first, as with 'aws s3api restore-object',"
+                + " wait until it can be read, and repeat the call";
     }
 }

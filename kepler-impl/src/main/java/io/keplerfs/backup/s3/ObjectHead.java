@@ -40,6 +40,13 @@ record ObjectHead(int status, AnswerHeaders headers) {
         return status / 100 == 2 && (metadata(headers, ORIGIN).isPresent() || !isFolder());
     }
 
+    /** A HEAD succeeds for such an object, and a GET fails. Intelligent-Tiering tells its archives in a header of its own. */
+    boolean isArchived() {
+        boolean isCold = headers.firstValue(S3Sender.STORAGE_CLASS).orElse("").matches("GLACIER|DEEP_ARCHIVE")
+                || headers.firstValue("x-amz-archive-status").isPresent();
+        return isCold && !headers.firstValue("x-amz-restore").orElse("").contains("ongoing-request=\"false\"");
+    }
+
     private boolean isFolder() {
         return sizeBytes() == 0
                 && (!etag().matches(".*[0-9a-fA-F].*")

@@ -128,10 +128,23 @@ public final class S3Source {
         return ofBucket(() -> listing.hasExactly(key));
     }
 
-    /** Asks with a HEAD, which fails for an object that the server does not give out. */
-    public Protection protectionOf(Listed object) throws IOException {
+    /** Asks with a HEAD, and fails for an object that the server does not give out. Empty if the object was deleted meanwhile. */
+    public Optional<Protection> protectionOf(Listed object) throws IOException {
         ObjectHead head = ofObject(() -> ObjectHead.of(sender, object.key(), Optional.empty()));
-        return new Protection(!encryptionIn(head).isEmpty(), holdIn(head));
+        if (head.status() / 100 != 2) {
+            if (isStillListed(object)) {
+                throw new InvalidRequestException(notFound() + "HEAD got " + head.status());
+            }
+            return Optional.empty();
+        } else if (head.isArchived()) {
+            throw new InvalidRequestException(ErrorAnswer.archivedIn(site));
+        }
+        return Optional.of(new Protection(!encryptionIn(head).isEmpty(), holdIn(head)));
+    }
+
+    private String notFound() {
+        return site
+                + " lists this key, and does not find its object. The listing may have changed a character of the key: ";
     }
 
     private static String encryptionIn(ObjectHead head) {
@@ -274,10 +287,7 @@ public final class S3Source {
                 if (!isMissing) {
                     throw error;
                 } else if (isStillListed(object)) {
-                    throw new InvalidRequestException(
-                            site + " lists this key, and does not find its object. The listing may have changed"
-                                    + " a character of the key: " + error.getMessage(),
-                            error);
+                    throw new InvalidRequestException(notFound() + error.getMessage(), error);
                 }
                 return Optional.empty();
             }

@@ -274,6 +274,23 @@ class BucketImportTest {
     }
 
     @Test
+    void aDryRunCopiesNoObjectThatIsArchivedOrMissing() throws IOException {
+        String storage = "x-amz-storage-class";
+        String restore = "x-amz-restore";
+        source.put("cold", "x").headers = Map.of(storage, "GLACIER");
+        source.put("gone", "x").beforeGet = () -> source.objects.remove("gone");
+        source.put("instant", "x").headers = Map.of(storage, "GLACIER_IR");
+        source.put("thawed", "x").headers = Map.of(storage, "GLACIER", restore, "ongoing-request=\"false\"");
+        source.put("thawing", "x").headers = Map.of(storage, "DEEP_ARCHIVE", restore, "ongoing-request=\"true\"");
+        source.put("tiered", "x").headers = Map.of("x-amz-archive-status", "ARCHIVE_ACCESS");
+        source.put("y//z", "x"); // the mock cleans this path
+
+        assertThat(run(plain.withDryRun(true)))
+                .isEqualTo(
+                        "cold FAILED, gone SKIPPED, instant COPIED, thawed COPIED, thawing FAILED, tiered FAILED, y//z FAILED");
+    }
+
+    @Test
     void oneBadObjectHoldsUpNoOther() throws IOException {
         source.put("archived", "x").refusal = "InvalidObjectState";
         source.put("customer key", "x").refusal = "InvalidRequest";
