@@ -19,7 +19,8 @@ import picocli.CommandLine.Parameters;
 /** Lists or aborts unfinished uploads in parts: {@code kepler uploads}. */
 @Command(
         name = "uploads",
-        description = "Lists unfinished uploads. Their parts take space until they are resumed, aborted or 7 days old.",
+        description =
+                "Lists unfinished uploads, and when each expires. Their parts take space. Those of an outbox never expire.",
         footer = {"", "Examples:", "  kepler uploads backup", "  kepler uploads backup/disk.img --abort"})
 public final class UploadsCommand extends ClientCommand {
     @Parameters(paramLabel = "BUCKET[/PREFIX]", description = "Only uploads whose key begins like this.")
