@@ -168,7 +168,7 @@ record FileRestore(
         Optional<FileVersion> marker = markerOf(key);
         Instant writtenAt = copy.origin().map(Origin::writtenAt).orElse(Instant.EPOCH);
         return marker.isPresent()
-                ? marker.get().file().modifiedAt().isAfter(writtenAt)
+                ? StateDate.of(marker.get().file(), rebuiltBefore).time().isAfter(writtenAt)
                 : deletes.of(key) == ClientDeletes.Answer.DELETED;
     }
 

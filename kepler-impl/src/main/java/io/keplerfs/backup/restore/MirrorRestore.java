@@ -283,9 +283,9 @@ record MirrorRestore(
         Instant rebuiltBefore = found.isEmpty()
                 ? Instant.EPOCH
                 : walk.insist(() -> FileComparison.rebuiltBefore(cluster, found.get(), claim, clock));
-        // Whoever names a file or a time, or restores into the original bucket, wants deleted files back.
+        // Whoever names a file or a time, or restores into the original bucket or a spare one, wants deleted files back.
         boolean keepsDeletes = ofGaps != Stage.NEW
-                && !ownsBackup
+                && replacesOriginal
                 && exact.isEmpty()
                 && options.key().isEmpty()
                 && options.time().isEmpty()

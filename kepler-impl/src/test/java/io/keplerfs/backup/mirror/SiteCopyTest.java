@@ -101,9 +101,7 @@ class SiteCopyTest {
 
         two.restore(restored.name(), RestoreOptions.defaults().withOverwrite(true));
         restored.delete("a");
-        assertThat(restore().counts()).as("a repetition").isEqualTo(Map.of(Outcome.KEPT, 1L));
-        RestoreOptions named = RestoreOptions.defaults().withKey("a");
-        assertThat(two.restore(restored.name(), named).counts()).isEqualTo(Map.of(Outcome.RESTORED, 1L));
+        assertThat(restore().counts()).as("a repetition").isEqualTo(Map.of(Outcome.RESTORED, 1L));
         assertThat(RestorePlan.portable(two.cluster.bucketInfo(restored.name()).settings()))
                 .isEqualTo(BucketSettings.DEFAULTS);
 

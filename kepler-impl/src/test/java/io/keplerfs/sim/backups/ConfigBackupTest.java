@@ -51,6 +51,7 @@ import io.keplerfs.sim.plans.SeedRuns;
 import io.keplerfs.sim.whole.World;
 import io.keplerfs.text.S3Notes;
 import io.keplerfs.values.Target;
+import io.keplerfs.values.VersionId;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
@@ -727,17 +728,19 @@ class ConfigBackupTest {
     }
 
     @Test
-    void aSecondRestoreUnderAnotherNameUndoesNoDelete() {
-        tell(27, Optional.of(BucketSettings.DEFAULTS), story -> {
-            SiteCopy spare = new SiteCopy(story.fresh, "spare", new KeplerSite(story.offsite, "photos"), story.link());
-            assertThat(spare.restore(MirrorCopy.RestoreOptions.defaults(), any -> {})
-                            .count(Outcome.RESTORED))
-                    .isEqualTo(3);
-            story.fresh.bucket("spare").delete("a");
+    void aRebuiltMarkerHidesNoLaterCopy() {
+        BucketSettings versioned = BucketSettings.DEFAULTS.withVersioning(Versioning.ON);
+        tell(27, Optional.of(versioned), story -> {
+            story.fresh.createBucket("photos", versioned);
+            Bucket rebuilt = story.fresh.bucket("photos");
+            rebuilt.put("other", new byte[1]);
+            rebuilt.put("a", new byte[1]);
+            VersionId ofLongAgo = VersionId.notBefore(1_000, 1);
+            rebuilt.delete("a", DeleteOptions.defaults().withVersion(ofLongAgo));
 
-            spare.restore(MirrorCopy.RestoreOptions.defaults(), any -> {});
+            story.copy(story.fresh).restore(MirrorCopy.RestoreOptions.defaults(), any -> {});
 
-            assertThat(story.fresh.bucket("spare").exists("a")).isFalse();
+            assertThat(rebuilt.exists("a")).isTrue();
         });
     }
 
