@@ -10,8 +10,10 @@ import static org.mockito.Mockito.doThrow;
 import static org.mockito.Mockito.mock;
 
 import com.google.common.util.concurrent.MoreExecutors;
+import io.keplerfs.Bucket;
 import io.keplerfs.BucketSettings;
 import io.keplerfs.BucketSettings.Versioning;
+import io.keplerfs.DeleteOptions;
 import io.keplerfs.ForbiddenException;
 import io.keplerfs.KeplerCluster;
 import io.keplerfs.ListOptions;
@@ -49,6 +51,7 @@ import io.keplerfs.sim.plans.SeedRuns;
 import io.keplerfs.sim.whole.World;
 import io.keplerfs.text.S3Notes;
 import io.keplerfs.values.Target;
+import io.keplerfs.values.VersionId;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
@@ -703,6 +706,41 @@ class ConfigBackupTest {
             story.copy(story.fresh).restore(MirrorCopy.RestoreOptions.defaults(), any -> {});
 
             assertThat(story.fresh.bucket("photos").exists("a")).isFalse();
+        });
+    }
+
+    @Test
+    void aSecondRestoreKnowsTheRemovalOfAllVersions() {
+        tell(27, Optional.of(BucketSettings.DEFAULTS.withVersioning(Versioning.ON)), story -> {
+            story.offsite.bucket("photos").delete("b");
+            story.copy(story.fresh).restore(MirrorCopy.RestoreOptions.defaults(), any -> {});
+            Bucket photos = story.fresh.bucket("photos");
+            photos.versions().delete("a", photos.find("a").orElseThrow().version(), DeleteOptions.defaults());
+
+            story.copy(story.fresh).restore(MirrorCopy.RestoreOptions.defaults(), any -> {});
+            assertThat(photos.exists("a")).isFalse();
+
+            List<MirrorCopy.Finding> findings = new ArrayList<>();
+            story.copy(story.fresh).restore(MirrorCopy.RestoreOptions.defaults().withKey("a"), findings::add);
+            assertThat(photos.exists("a")).isTrue();
+            assertThat(findings).anyMatch(one -> Remark.UNDONE_DELETE.isIn(one.detail()));
+        });
+    }
+
+    @Test
+    void aRebuiltMarkerHidesNoLaterCopy() {
+        BucketSettings versioned = BucketSettings.DEFAULTS.withVersioning(Versioning.ON);
+        tell(27, Optional.of(versioned), story -> {
+            story.fresh.createBucket("photos", versioned);
+            Bucket rebuilt = story.fresh.bucket("photos");
+            rebuilt.put("other", new byte[1]);
+            rebuilt.put("a", new byte[1]);
+            VersionId ofLongAgo = VersionId.notBefore(1_000, 1);
+            rebuilt.delete("a", DeleteOptions.defaults().withVersion(ofLongAgo));
+
+            story.copy(story.fresh).restore(MirrorCopy.RestoreOptions.defaults(), any -> {});
+
+            assertThat(rebuilt.exists("a")).isTrue();
         });
     }
 
