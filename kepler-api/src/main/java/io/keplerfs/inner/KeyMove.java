@@ -95,8 +95,16 @@ final class KeyMove implements MoveSteps {
                     outcome(protocol.finish(own.get(), source.get(), MoveProtocol.Progress.REPEATED), source.get()));
         }
         Optional<FileInfo> copy = read(to).filter(file -> file.version().equals(id));
-        if (copy.isPresent()) {
-            return Optional.of(MoveClaim.behind(copy.get()).isPresent() ? new Moved(copy.get()) : Unmoved.NO_CLAIM);
+        if (copy.flatMap(MoveClaim::behind).isPresent()) {
+            return Optional.of(new Moved(copy.orElseThrow()));
+        } else if (copy.flatMap(file -> MoveClaim.in(file.notes())).isPresent()) {
+            // The copy may be void, and about to be undone. So no source may be deleted for it.
+            throw new IndeterminateException(
+                    name(to)
+                            + " was written by an earlier attempt, but another move has come in between. Look at both files",
+                    id);
+        } else if (copy.isPresent()) {
+            return Optional.of(Unmoved.NO_CLAIM);
         } else if (resultOf(hasHappened(to, id))) {
             throw new IndeterminateException(
                     name(to) + " was written by an earlier attempt, and has been replaced since", id);

@@ -48,6 +48,10 @@ import java.util.function.Predicate;
  * <p>A copy does not replace a claimed target. Its sender completes that other move first. If moves wait for each other in a ring, as
  * those from a to b and from b to a do, the one with the lowest id replaces its target anyway. That overtakes the move of this target, whose copy
  * must then never happen.
+ *
+ * <p>A new name can be taken and become free again, so its condition does not stop a late copy. The copy of such a claim is therefore ruled
+ * out before the claim is released or taken over. That needs format level 7. A copy that is made all the same is void if it has found a
+ * later claim on its source, and its sender undoes it.
  */
 public record MoveProtocol(MoveSteps steps) {
     /** Far longer than a mover tries. A claim of this age that cannot be completed is released, or it would block its file for good. */
@@ -178,10 +182,23 @@ public record MoveProtocol(MoveSteps steps) {
     /** Gives the claim up, unless somebody else has made its copy. */
     private CompletableFuture<MoveState> giveUp(MoveClaim claim, FileInfo claimed) {
         return wasCopied(claim)
+                .thenCompose(isCopied ->
+                        isCopied || !claim.createsTarget() ? completedFuture(isCopied) : wasCopiedInTheEnd(claim))
                 .thenCompose(isCopied -> isCopied ? completedFuture(COPIED) : releaseUnlessArrived(claim, claimed))
                 .thenCompose(state -> claim.createsTarget() && !state.hasArrived()
                         ? stateAfterRelease(claim, state)
                         : completedFuture(state));
+    }
+
+    /** Rules out a copy that was not found. Completes with true if it was faster, and fails as unavailable if it may still arrive. */
+    public CompletableFuture<Boolean> wasCopiedInTheEnd(MoveClaim claim) {
+        return ruleOutCopy(claim).thenCompose(fate -> switch (fate) {
+            case MADE -> wasCopied(claim);
+            case RULED_OUT, FORGOTTEN, DENIED -> completedFuture(false);
+            case OPEN ->
+                failedFuture(new UnavailableException("the owners of " + steps.bucketName() + "/" + claim.targetKey()
+                        + " have not told whether " + claim.sourceKey() + " is being moved there"));
+        });
     }
 
     private CompletableFuture<MoveState> releaseUnlessArrived(MoveClaim claim, FileInfo claimed) {
@@ -246,9 +263,28 @@ public record MoveProtocol(MoveSteps steps) {
 
     private CompletableFuture<MoveState> help(MoveClaim claim, FileInfo claimed, PutOptions condition) {
         return copyInTurn(claim, condition.retryOf(claim.id()), 1, Optional.empty())
-                .exceptionallyCompose(onOutcome(failure -> stateOf(claim)))
-                .thenCompose(
-                        state -> state == PENDING ? cancelIfStuck(claim, claimed) : act(state, claim, claimed, false));
+                .thenApply(state -> new Helped(state, false))
+                .exceptionallyCompose(onOutcome(failure -> stateOf(claim)
+                        .thenApply(state -> new Helped(state, failure instanceof IndeterminateException))))
+                .thenCompose(helped -> {
+                    if (helped.state == PENDING) {
+                        return cancelIfStuck(claim, claimed);
+                    }
+                    return helped.state == MoveState.BLOCKED && claim.createsTarget() && !helped.isInDoubt
+                            ? endBlocked(claim, claimed)
+                            : act(helped.state, claim, claimed, false);
+                });
+    }
+
+    /** @param isInDoubt whether the copy was indeterminate. To rule it out would be that too, perhaps for good */
+    private record Helped(MoveState state, boolean isInDoubt) {}
+
+    /** Ends a claim whose new name is taken. It stays while its copy may still arrive. */
+    private CompletableFuture<MoveState> endBlocked(MoveClaim claim, FileInfo claimed) {
+        return wasCopiedInTheEnd(claim)
+                .thenCompose(isCopied -> isCopied ? isStillOn(claim) : completedFuture(false))
+                .thenCompose(isCopied -> act(isCopied ? COPIED : MoveState.BLOCKED, claim, claimed, false))
+                .exceptionallyCompose(onOutcome(unanswered -> completedFuture(PENDING)));
     }
 
     /**
@@ -419,7 +455,14 @@ public record MoveProtocol(MoveSteps steps) {
     private CompletableFuture<Boolean> copy(MoveClaim claim, PutOptions options) {
         return steps.copy(claim, options).thenCompose(copy -> {
             if (claim.isVoidIn(copy)) {
-                return delete(claim.targetKey(), claim.id()).thenApply(undone -> false);
+                // If a helper was first, the answer may have the notes that this attempt has read, and not the stored
+                // ones.
+                return find(claim.targetKey(), claim.id()).thenCompose(stored -> {
+                    if (stored.filter(claim::isVoidIn).isPresent()) {
+                        return delete(claim.targetKey(), claim.id()).thenApply(undone -> false);
+                    }
+                    return stored.isPresent() ? completedFuture(true) : cannotBeVoid(claim);
+                });
             }
             // The answer to a retry lacks the notes of a copy that is gone.
             return MoveClaim.behind(copy).isPresent() ? completedFuture(true) : cannotBeVoid(claim);

@@ -19,6 +19,7 @@ import io.keplerfs.admin.ClusterAdmin;
 import io.keplerfs.admin.Quota;
 import io.keplerfs.admin.Quotas;
 import io.keplerfs.inner.MoveClaim;
+import io.keplerfs.lock.file.Takeover;
 import io.keplerfs.nio.protocol.AtomicMoves;
 import io.keplerfs.nio.protocol.Environment;
 import io.keplerfs.nio.protocol.Repeats;
@@ -107,14 +108,18 @@ class AtomicMoveTest {
         assertThat(FILES.keys()).isEmpty();
     }
 
+    /** The help comes at the last moment. That is the release if no refusal is stored, as at format level 6. */
     @ParameterizedTest
-    @ValueSource(booleans = {false, true})
-    void aMoverThatIsHelpedWhileItGivesUpSucceeds(boolean isConsumed) throws IOException {
+    @CsvSource({"false, false", "true, false", "false, true", "true, true"})
+    void aMoverThatIsHelpedWhileItGivesUpSucceeds(boolean isConsumed, boolean storesRefusal) throws IOException {
         AtomicLong changesOfNotes = new AtomicLong();
         Intercepted overtaken = (name, arguments, call) -> {
+            boolean rulesOut = name.equals("delete") && arguments[0].equals("b");
             if (name.equals("join")) {
                 FILES.bucket.put("b", new byte[0]);
-            } else if (name.endsWith("Notes") && changesOfNotes.incrementAndGet() == 2) {
+            } else if (rulesOut && !storesRefusal) {
+                throw new PreconditionFailedException("b has another etag");
+            } else if (rulesOut || (name.endsWith("Notes") && changesOfNotes.incrementAndGet() == 2)) {
                 FILES.bucket.delete("b");
                 assertThat(Files.exists(other.resolve("a"))).isFalse();
                 assertThat(FILES.get("b")).isEqualTo("a");
@@ -256,6 +261,133 @@ class AtomicMoveTest {
         assertThatThrownBy(() -> FILES.bucket.put("b", new byte[] {'a'}, lateCopy))
                 .isInstanceOf(PreconditionFailedException.class);
         assertThat(FILES.keys()).containsExactly("a");
+    }
+
+    /** The put stands for the commit of a helper that has read the source while that was still claimed. */
+    private static void assertLateCopyIsRefused(FileInfo claimed) {
+        PutOptions lateCopy = PutOptions.ifAbsent()
+                .withNotes(claimed.notes())
+                .retryOf(MoveClaim.on(claimed).orElseThrow().id());
+        assertThatThrownBy(() -> FILES.bucket.put("b", new byte[] {'a'}, lateCopy))
+                .isInstanceOf(PreconditionFailedException.class);
+    }
+
+    @Test
+    void aMoveThatHasFoundItsNewNameTakenMakesNoLateCopy() throws IOException {
+        FileInfo[] claimed = new FileInfo[1];
+        FILES.before("join", () -> {
+            claimed[0] = FILES.bucket.find("a").orElseThrow();
+            FILES.put("b");
+        });
+        assertThatThrownBy(() -> Files.move(FILES.path("a"), FILES.path("b")))
+                .isInstanceOf(FileAlreadyExistsException.class);
+        FILES.bucket.delete("b");
+
+        assertLateCopyIsRefused(claimed[0]);
+    }
+
+    @Test
+    void aMoveThatHasFoundItsNewNameTakenIsIndeterminateWhileItsCopyMayArrive() {
+        Intercepted silent = (name, arguments, real) -> {
+            if (name.equals("join")) {
+                FILES.put("b");
+            } else if (name.equals("delete")) {
+                throw new UnavailableException("too few owners answer");
+            }
+            return real.run();
+        };
+        FileSystem mover = KeplerFileSystems.of(silent.wrap(FILES.bucket));
+
+        assertThatThrownBy(() -> Files.move(mover.getPath("a"), mover.getPath("b")))
+                .isInstanceOf(IndeterminateException.class);
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void aCrashedMoveWhoseNewNameWasTakenMakesNoLateCopy(boolean isEndedByNode) throws IOException {
+        crashBefore("join");
+        FileInfo claimed = FILES.bucket.find("a").orElseThrow();
+        FILES.put("b");
+        if (isEndedByNode) {
+            assertThat(FILES.bucket.delete("a")).isTrue();
+        } else {
+            Files.delete(other.resolve("a"));
+        }
+        FILES.bucket.delete("b");
+
+        assertLateCopyIsRefused(claimed);
+    }
+
+    @Test
+    void aCopyThatArrivesJustBeforeItIsRuledOutCompletesItsMove() throws IOException {
+        crashBefore("join");
+        FILES.put("b");
+        FileInfo claimed = FILES.bucket.find("a").orElseThrow();
+        PutOptions copy = PutOptions.ifAbsent().retryOf(claimOn("a").id());
+        FILES.before("delete", () -> {
+            FILES.bucket.delete("b");
+            FILES.bucket.join("b", List.of(Piece.of(claimed)), copy);
+        });
+
+        assertThat(FILES.path("a")).doesNotExist();
+        assertThat(FILES.keys()).containsExactly("b");
+        assertThat(FILES.get("b")).isEqualTo("a");
+    }
+
+    @Test
+    void aClaimThatMayBeTakenOverMakesNoLateCopy() throws IOException {
+        crashBefore("join");
+        AtomicLong nanos = new AtomicLong();
+        AtomicMoves rival = new AtomicMoves(FILES.bucket, new Repeats(new VirtualEnvironment(1, nanos)));
+        Takeover watch = new Takeover();
+        assertThat(rival.mayTakeOver(claimOn("a"), watch)).isFalse();
+        nanos.addAndGet(Duration.ofSeconds(5).toNanos());
+
+        assertThat(rival.mayTakeOver(claimOn("a"), watch)).isTrue();
+
+        assertLateCopyIsRefused(FILES.bucket.find("a").orElseThrow());
+    }
+
+    /** Claims the file a for a move to the new name b, whatever claim it has. */
+    private static FileInfo takeOver() throws IOException {
+        VersionId source = FILES.bucket.find("a").orElseThrow().version();
+        VersionId id = VersionId.notBefore(System.currentTimeMillis(), 1);
+        FILES.bucket.annotate("a", Optional.empty(), new MoveClaim(true, "a", source, "b", VersionId.NONE, id)::addTo);
+        return FILES.bucket.find("a").orElseThrow();
+    }
+
+    /** At format level 6, the answer to a copy that a helper has made before can have the notes that this attempt has read. */
+    @Test
+    void aValidCopyIsNotUndoneForTheNotesInAnAnswer() throws IOException {
+        Intercepted stalled = (name, arguments, real) -> {
+            if (!name.equals("join")) {
+                return real.run();
+            }
+            FileInfo copy = (FileInfo) real.run();
+            FileInfo claimedAnew = takeOver();
+            assertThat(other.resolve("a")).doesNotExist();
+            return copy.withNotes(claimedAnew.notes());
+        };
+        AtomicMoves mover = new AtomicMoves(stalled.wrap(FILES.bucket), new Repeats(Environment.PROCESS));
+
+        Optional<VersionId> moved = mover.tryMove(FILES.bucket.find("a").orElseThrow(), "b", Optional.empty());
+
+        assertThat(FILES.keys()).containsExactly("b");
+        assertThat(moved).isPresent();
+    }
+
+    @Test
+    void theRetryOfAMoveOfKeysDeletesNoSourceForACopyThatIsVoid() throws IOException {
+        crashBefore("join");
+        VersionId id = claimOn("a").id();
+        FILES.bucket.join(
+                "b", List.of(Piece.of(takeOver())), PutOptions.ifAbsent().retryOf(id));
+        FILES.bucket.annotate("a", Optional.empty(), claimOn("a").released()::addTo);
+
+        assertThatThrownBy(
+                        () -> FILES.bucket.move("a", "b", PutOptions.defaults().retryOf(id)))
+                .isInstanceOf(IndeterminateException.class);
+        assertThat(FILES.get("a")).isEqualTo("a");
     }
 
     /** The answer is that to the delete which rules the copy out. */

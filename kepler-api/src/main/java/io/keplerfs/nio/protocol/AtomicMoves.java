@@ -48,14 +48,15 @@ public record AtomicMoves(Bucket bucket, Repeats repeats) {
 
     /**
      * Whether a caller that wants the same move may replace the claim with its own. It may once the mover has been silent for a while, and
-     * has made no copy. A mover that was only slow then loses, or else the caller does.
+     * has made no copy. A true answer has ruled that copy out. Below format level 7, a slow mover can still be first, and the caller then loses.
      */
     public boolean mayTakeOver(MoveClaim claim, Takeover watch) throws IOException {
         return watch.isDue(
                         claim.id().toString(),
                         SLOWEST_MOVE,
                         repeats.environment().nanoTime())
-                && !resultOf(protocol().wasCopied(claim));
+                && !resultOf(protocol().wasCopied(claim))
+                && !resultOf(protocol().wasCopiedInTheEnd(claim));
     }
 
     /** See {@link MoveProtocol#settle}. */

@@ -49,6 +49,8 @@
  *   <li><b>A claim that was given up starts no copy.</b> The node checks that when it reads the source
  *       ({@code FileJoiner}), so a copy that is already past that read still commits. So if the target was a new name,
  *       the mover checks after giving up whether another caller has made the copy.
+ *   <li><b>The copy to a new name is ruled out before its claim ends,</b> because the name may become free again. That
+ *       costs one write, needs format level 7, and concerns only a move that is given up or taken over.
  *   <li><b>A void copy proves no move.</b> A copy to a new name that has found a later claim on its source is undone.
  *       The owners still remember it, so their answer counts only if the source has no such claim.
  *   <li><b>A claim in doubt is given up.</b> After many other writes of the target, or one put below format level 7,
