@@ -5,12 +5,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.keplerfs.Bucket;
 import io.keplerfs.DeleteOptions;
 import io.keplerfs.FileInfo;
+import io.keplerfs.IndeterminateException;
 import io.keplerfs.ListOptions;
 import io.keplerfs.Piece;
 import io.keplerfs.PreconditionFailedException;
 import io.keplerfs.PutOptions;
 import io.keplerfs.UnavailableException;
 import io.keplerfs.base.async.AsyncAppends;
+import io.keplerfs.base.async.Futures;
 import io.keplerfs.base.wire.FormatLevel;
 import io.keplerfs.inner.InnerBucket;
 import io.keplerfs.inner.MoveClaim;
@@ -35,7 +37,7 @@ class PathChangesTest {
     private static final byte[] OLD = VirtualCluster.content(1);
     private static final byte[] NEW = VirtualCluster.content(2);
 
-    private final VirtualCluster cluster = new VirtualCluster(3, FormatLevel.NEWEST);
+    private VirtualCluster cluster = new VirtualCluster(3, FormatLevel.NEWEST);
 
     private CompletableFuture<VersionId> change(int node, String key, PathChange change, PutOptions options) {
         return InnerBucket.of(cluster.node(node).bucket()).orElseThrow().changePathAsync(key, change, options);
@@ -129,6 +131,59 @@ class PathChangesTest {
             assertThat(cluster.get(3, "b")).isEqualTo(OLD);
             cluster.pass(Duration.ofSeconds(2));
         }
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void aRetryAtLevel6DoesNotSucceedForACopyThatIsVoid(boolean isUndone) {
+        cluster = new VirtualCluster(3, FormatLevel.SIX);
+        cluster.put(1, "a", OLD);
+        VersionId id = newId();
+        FileInfo source = find("a").orElseThrow();
+        // This stands for the claim, which is a change of notes under the id of the request.
+        cluster.await(change(
+                1,
+                "a",
+                new PathChange.SetAttributes(Map.of("nio-owner", "ann")),
+                PutOptions.defaults().withVersion(id)));
+        claim("", "a", "b");
+        cluster.await(cluster.node(2)
+                .bucket()
+                .joinAsync("b", List.of(Piece.of(source)), PutOptions.ifAbsent().retryOf(id)));
+        if (isUndone) {
+            cluster.delete(2, "b");
+        }
+
+        assertThat(cluster.failureOf(change(2, "a", MOVE, PutOptions.defaults().retryOf(id))))
+                .isInstanceOf(IndeterminateException.class);
+    }
+
+    @Test
+    void aMoveAtLevel6WhoseNewNameIsTakenAtAnyStepLeavesNoClaim() {
+        cluster = new VirtualCluster(3, FormatLevel.SIX);
+        cluster.network.courier((from, to, kind) -> 4);
+        int declined = 0;
+        for (int millis = 0; millis < 40; millis += 4) {
+            String source = "a" + millis;
+            String target = "b" + millis;
+            cluster.put(1, source, OLD);
+            CompletableFuture<Boolean> moved = change(
+                            1,
+                            source,
+                            new PathChange.Move(target, false),
+                            PutOptions.defaults().withVersion(newId()))
+                    .thenApply(copy -> true)
+                    .exceptionallyCompose(Futures.fallback(PreconditionFailedException.class, false));
+            cluster.pass(Duration.ofMillis(millis));
+            var unused = cluster.node(2).bucket().putAsync(target, new byte[1], PutOptions.ifAbsent());
+
+            boolean hasMoved = cluster.await(moved);
+
+            assertThat(find(source).isEmpty()).isEqualTo(hasMoved);
+            assertThat(find(source).flatMap(MoveClaim::on)).isEmpty();
+            declined += find(source).flatMap(MoveClaim::everOn).isPresent() ? 1 : 0;
+        }
+        assertThat(declined).isPositive();
     }
 
     @Test

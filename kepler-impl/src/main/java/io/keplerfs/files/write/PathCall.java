@@ -38,6 +38,7 @@ import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Predicate;
 
 /**
  * Runs one move, delete or change of attributes for a file system. Like an append, it waits for its turn, reads the current version, and
@@ -297,9 +298,32 @@ final class PathCall {
                         .filter(claim -> claim.id().equals(id))
                         .map(claim -> new MoveProtocol(steps)
                                 .finish(claim, source.orElseThrow(), MoveProtocol.Progress.REPEATED))
-                        .orElseGet(() -> steps.hasHappened(move.targetKey(), id)))
+                        .orElseGet(() -> wasCopied(move)))
                 .exceptionallyCompose(Futures.translate(UnavailableException.class, this::inDoubt))
                 .thenCompose(this::requireMoved);
+    }
+
+    /** Without ledgers, a copy can follow a later claim. It is then void, and only its notes tell it from the copy of an earlier file. */
+    private CompletableFuture<Boolean> wasCopied(PathChange.Move move) {
+        return steps.hasHappened(move.targetKey(), id).thenCompose(isMade -> {
+            if (!isMade || paths.node().registers().hasLedgers()) {
+                return completedFuture(isMade);
+            }
+            return steps.find(key)
+                    .thenCombine(steps.find(move.targetKey()), this::mayBeVoid)
+                    .thenCompose(mayBeVoid -> mayBeVoid
+                            ? failedFuture(new IndeterminateException(
+                                    "an earlier attempt has copied " + ManifestCommitter.name(register)
+                                            + ", but another move has come in between. Look at both files",
+                                    id))
+                            : completedFuture(true));
+        });
+    }
+
+    private boolean mayBeVoid(Optional<FileInfo> source, Optional<FileInfo> target) {
+        Predicate<MoveClaim> isOwn = claim -> claim.id().equals(id);
+        return source.flatMap(MoveClaim::everOn).filter(isOwn.negate()).isPresent()
+                && target.flatMap(MoveClaim::behind).filter(isOwn).isEmpty();
     }
 
     private CompletableFuture<Boolean> requireMoved(boolean hasMoved) {
