@@ -71,14 +71,16 @@ final class RepeatingProxy {
         }
         running++;
         double sentSeconds = world.loop.nowNanos() / 1e9;
-        return request.sendTo(node, asRetry).whenComplete((result, failure) -> {
+        // A real client would declare the request a new write of the present time, which the copy of a proxy does not.
+        boolean isRetry = asRetry || (node instanceof RealNode real && real.isRemote());
+        return request.sendTo(node, isRetry).whenComplete((result, failure) -> {
             running--;
             pair.copies.add("[%.4f, %.4f] %s gets a %s of %s: %s"
                     .formatted(
                             sentSeconds,
                             world.loop.nowNanos() / 1e9,
                             node.name(),
-                            asRetry ? "retry" : "copy",
+                            isRetry ? "retry" : "copy",
                             request.id,
                             failure == null ? Request.outcomeIn(result) : CompletionFailures.unwrap(failure)));
         });
