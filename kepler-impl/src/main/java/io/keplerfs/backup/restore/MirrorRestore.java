@@ -283,7 +283,8 @@ record MirrorRestore(
         Instant rebuiltBefore = found.isEmpty()
                 ? Instant.EPOCH
                 : walk.insist(() -> FileComparison.rebuiltBefore(cluster, found.get(), claim, clock));
-        // Whoever names a file or a time, or restores into the original bucket or a spare one, wants deleted files back.
+        // Whoever names a file or a time, or restores into the original bucket or a spare one, wants deleted files
+        // back.
         boolean keepsDeletes = ofGaps != Stage.NEW
                 && replacesOriginal
                 && exact.isEmpty()

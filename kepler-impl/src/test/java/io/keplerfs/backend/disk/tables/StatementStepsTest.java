@@ -154,7 +154,9 @@ class StatementStepsTest {
         Ballot higher = new Ballot(8, BUSY);
         return List.of(
                 flat("read a register", t -> t.register(key)),
-                flat("read the listed bytes of a register", t -> t.tables().registers().findListed(key)),
+                flat(
+                        "read the listed bytes of a register",
+                        t -> t.tables().registers().findListed(key)),
                 flat("add a register", t -> t.putRegister(row(file("new/", 0), VALUE))),
                 flat("promise", t -> t.putRegister(new RegisterRow(key, higher, BALLOT, VALUE, new byte[0]))),
                 flat("accept", t -> t.putRegister(new RegisterRow(key, higher, higher, VALUE, new byte[0]))),
