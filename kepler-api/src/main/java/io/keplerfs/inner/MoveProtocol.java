@@ -265,19 +265,20 @@ public record MoveProtocol(MoveSteps steps) {
         return copyInTurn(claim, condition.retryOf(claim.id()), 1, Optional.empty())
                 .thenApply(state -> new Helped(state, false))
                 .exceptionallyCompose(onOutcome(failure -> stateOf(claim)
-                        .thenApply(state -> new Helped(state, failure instanceof IndeterminateException))))
+                        .thenApply(state -> new Helped(
+                                state, failure instanceof IndeterminateException unknown && unknown.isForgotten()))))
                 .thenCompose(helped -> {
                     if (helped.state == PENDING) {
                         return cancelIfStuck(claim, claimed);
                     }
-                    return helped.state == MoveState.BLOCKED && claim.createsTarget() && !helped.isInDoubt
+                    return helped.state == MoveState.BLOCKED && claim.createsTarget() && !helped.isForgotten
                             ? endBlocked(claim, claimed)
                             : act(helped.state, claim, claimed, false);
                 });
     }
 
-    /** @param isInDoubt whether the copy was indeterminate. To rule it out would be that too, perhaps for good */
-    private record Helped(MoveState state, boolean isInDoubt) {}
+    /** @param isForgotten whether the owners no longer know the outcome of the copy, so that they let no attempt of it run */
+    private record Helped(MoveState state, boolean isForgotten) {}
 
     /** Ends a claim whose new name is taken. It stays while its copy may still arrive. */
     private CompletableFuture<MoveState> endBlocked(MoveClaim claim, FileInfo claimed) {
@@ -455,17 +456,26 @@ public record MoveProtocol(MoveSteps steps) {
     private CompletableFuture<Boolean> copy(MoveClaim claim, PutOptions options) {
         return steps.copy(claim, options).thenCompose(copy -> {
             if (claim.isVoidIn(copy)) {
-                // If a helper was first, the answer may have the notes that this attempt has read, and not the stored
-                // ones.
-                return find(claim.targetKey(), claim.id()).thenCompose(stored -> {
-                    if (stored.filter(claim::isVoidIn).isPresent()) {
-                        return delete(claim.targetKey(), claim.id()).thenApply(undone -> false);
-                    }
-                    return stored.isPresent() ? completedFuture(true) : cannotBeVoid(claim);
-                });
+                return undoUnlessValid(claim);
             }
             // The answer to a retry lacks the notes of a copy that is gone.
             return MoveClaim.behind(copy).isPresent() ? completedFuture(true) : cannotBeVoid(claim);
+        });
+    }
+
+    /**
+     * Completes with whether a valid copy exists. If a helper was first, the answer may have the notes that this attempt has read, and not
+     * the stored ones. A later claim on the copy replaces those, and only the source then tells.
+     */
+    private CompletableFuture<Boolean> undoUnlessValid(MoveClaim claim) {
+        return find(claim.targetKey(), claim.id()).thenCompose(stored -> {
+            if (stored.isEmpty() || stored.flatMap(MoveClaim::behind).isPresent()) {
+                return completedFuture(stored.isPresent());
+            }
+            return (claim.isVoidIn(stored.get()) ? completedFuture(false) : cannotBeVoid(claim))
+                    .thenCompose(isValid -> isValid
+                            ? completedFuture(true)
+                            : delete(claim.targetKey(), claim.id()).thenApply(undone -> false));
         });
     }
 

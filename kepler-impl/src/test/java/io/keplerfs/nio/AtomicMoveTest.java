@@ -319,6 +319,26 @@ class AtomicMoveTest {
     }
 
     @Test
+    void aHelperWhoseCopyHasTimedOutRulesItOutBeforeTheRelease() throws IOException {
+        crashBefore("join");
+        FileInfo claimed = FILES.bucket.find("a").orElseThrow();
+        FILES.put("b");
+        Intercepted slow = (name, arguments, real) -> {
+            if (name.equals("join")) {
+                throw new IndeterminateException(
+                        "too few owners have answered", claimOn("a").id());
+            }
+            return real.run();
+        };
+        new AtomicMoves(slow.wrap(FILES.bucket), new Repeats(new VirtualEnvironment(1, new AtomicLong())))
+                .settle(claimed, any -> false);
+        assertThat(MoveClaim.on(FILES.bucket.find("a").orElseThrow())).isEmpty();
+        FILES.bucket.delete("b");
+
+        assertLateCopyIsRefused(claimed);
+    }
+
+    @Test
     void aCopyThatArrivesJustBeforeItIsRuledOutCompletesItsMove() throws IOException {
         crashBefore("join");
         FILES.put("b");
@@ -374,6 +394,30 @@ class AtomicMoveTest {
 
         assertThat(FILES.keys()).containsExactly("b");
         assertThat(moved).isPresent();
+    }
+
+    /** A helper that has seen the note before may still undo the copy. */
+    @Test
+    void aVoidCopyWhoseNoteALaterClaimHasReplacedProvesNoMove() throws IOException {
+        Intercepted stalled = (name, arguments, real) -> {
+            if (!name.equals("join")) {
+                return real.run();
+            }
+            VersionId id = claimOn("a").id();
+            FileInfo copy = FILES.bucket.join(
+                    "b", List.of(Piece.of(takeOver())), PutOptions.ifAbsent().retryOf(id));
+            FILES.bucket.annotate("a", Optional.empty(), claimOn("a").released()::addTo);
+            VersionId later = VersionId.notBefore(System.currentTimeMillis(), 2);
+            FILES.bucket.annotate(
+                    "b", Optional.empty(), new MoveClaim(true, "b", id, "d", VersionId.NONE, later)::addTo);
+            return copy;
+        };
+        AtomicMoves mover = new AtomicMoves(stalled.wrap(FILES.bucket), new Repeats(Environment.PROCESS));
+
+        Optional<VersionId> moved = mover.tryMove(FILES.bucket.find("a").orElseThrow(), "b", Optional.empty());
+
+        assertThat(FILES.get("a")).isEqualTo("a");
+        assertThat(moved).isEmpty();
     }
 
     @Test
