@@ -94,13 +94,22 @@ public final class CandidateEntry implements ClusterEntry {
                 || living.stream().anyMatch(members::contains)) {
             looksWithoutMember = 0;
         } else if (++looksWithoutMember >= LOOKS_UNTIL_ORPHANED && isNew()) {
-            log.warn(
-                    "no member of cluster {} answers, so this node looks for another one",
-                    views.clusterId().get());
-            views.changeCluster(Optional.empty(), done -> membership.cardChanged());
+            giveUp("no member of cluster " + views.clusterId().get() + " answers");
         } else if (!living.isEmpty()) {
             views.exchangeWith(living.get(looksWithoutMember % living.size()));
         }
+    }
+
+    private void giveUp(String reason) {
+        log.warn("{}, so this node looks for another one", reason);
+        views.changeCluster(Optional.empty(), done -> membership.cardChanged());
+    }
+
+    /** An empty cluster of one node dissolves when it meets another. Its node still answers, and tells only its new cluster. */
+    private boolean hasDissolved(NodeId other, ClusterCard theirs) {
+        return theirs.clusterId().isPresent()
+                && !theirs.clusterId().equals(views.clusterId())
+                && views.ownership().map(Ownership::allMembers).equals(Optional.of(Set.of(other)));
     }
 
     /** Whether this node knows the views of a cluster in which it has never been. */
@@ -119,6 +128,9 @@ public final class CandidateEntry implements ClusterEntry {
     public void met(MemberInfo other, ClusterCard theirs) {
         if (views.clusterId().isEmpty() && theirs.clusterId().isEmpty()) {
             fellowVoters.add(other.id());
+        }
+        if (isNew() && !views.isChangingCluster() && hasDissolved(other.id(), theirs)) {
+            giveUp("the only member of this cluster, " + other.label() + ", has left it");
         }
         founding.met(other, theirs);
         // The founder of an empty cluster may have given it up, and is a candidate again.

@@ -55,7 +55,11 @@ class AutopilotStoriesTest {
         NodeParts parts;
 
         Instance() {
-            super(world, world.nodes.size(), world.nodes.isEmpty());
+            this(world.nodes.isEmpty());
+        }
+
+        Instance(boolean founds) {
+            super(world, world.nodes.size(), founds);
             autopilot = rules;
             minimumOwners = fewestOwners;
             zone = zones.get(world.nodes.size() % zones.size());
@@ -157,6 +161,25 @@ class AutopilotStoriesTest {
 
         assertThat(owner.view()).isEqualTo(before);
         assertFiles(owner);
+    }
+
+    @Test
+    void aCandidateOfAClusterThatHasDissolvedJoinsTheOneThatRemains() {
+        Instance owner = cluster(1).get(0);
+        Instance founder = new Instance(true);
+        Instance candidate = new Instance(false);
+        for (Instance apart : List.of(founder, candidate)) {
+            world.network().cut(owner.id(), apart.id());
+            world.network().cut(apart.id(), owner.id());
+        }
+        world.require(() -> candidate.lastOwnership().isPresent(), ofSeconds(8), "the candidate has no view");
+        assertThat(candidate.view().ids()).containsExactly(founder.id());
+
+        world.network().heal();
+
+        world.require(() -> owner.view().members().size() == 3, ofSeconds(30), "the candidate stays outside");
+        candidate.awaitReady(ofSeconds(30));
+        assertFiles(candidate);
     }
 
     @Test
