@@ -286,7 +286,8 @@ record MirrorRestore(
         // Whoever names a file or a time, or restores into the original bucket or a spare one, wants deleted files
         // back.
         boolean keepsDeletes = ofGaps != Stage.NEW
-                && replacesOriginal
+                && !ownsBackup
+                && original.equals(name)
                 && exact.isEmpty()
                 && options.key().isEmpty()
                 && options.time().isEmpty()
