@@ -94,15 +94,18 @@ public final class CandidateEntry implements ClusterEntry {
                 || living.stream().anyMatch(members::contains)) {
             looksWithoutMember = 0;
         } else if (++looksWithoutMember >= LOOKS_UNTIL_ORPHANED && isNew()) {
-            giveUp("no member of cluster " + views.clusterId().get() + " answers");
+            giveUp("no member of cluster " + views.clusterId().get() + " answers", () -> {});
         } else if (!living.isEmpty()) {
             views.exchangeWith(living.get(looksWithoutMember % living.size()));
         }
     }
 
-    private void giveUp(String reason) {
+    private void giveUp(String reason, Runnable next) {
         log.warn("{}, so this node looks for another one", reason);
-        views.changeCluster(Optional.empty(), done -> membership.cardChanged());
+        views.changeCluster(Optional.empty(), done -> {
+            membership.cardChanged();
+            next.run();
+        });
     }
 
     /** An empty cluster of one node dissolves when it meets another. Its node still answers, and tells only its new cluster. */
@@ -130,7 +133,9 @@ public final class CandidateEntry implements ClusterEntry {
             fellowVoters.add(other.id());
         }
         if (isNew() && !views.isChangingCluster() && hasDissolved(other.id(), theirs)) {
-            giveUp("the only member of this cluster, " + other.label() + ", has left it");
+            giveUp(
+                    "the only member of this cluster, " + other.label() + ", has left it",
+                    () -> founding.met(other, theirs));
         }
         founding.met(other, theirs);
         // The founder of an empty cluster may have given it up, and is a candidate again.
