@@ -325,6 +325,26 @@ class PathChangesTest {
         }
     }
 
+    @ParameterizedTest
+    @CsvSource({"false, false", "true, false", "false, true", "true, true"})
+    void theCopyOfARequestThatWasDeclinedBeforeTheRiseChangesNothingAfterIt(boolean isRetry, boolean restarts) {
+        cluster = new VirtualCluster(3, FormatLevel.SIX);
+        PathChange delete = new PathChange.Delete();
+        VersionId id = newId();
+        PutOptions first = PutOptions.defaults().withVersion(id);
+        assertThat(cluster.failureOf(change(1, "a", delete, first))).isInstanceOf(PreconditionFailedException.class);
+        cluster.raiseLevel();
+        if (restarts) {
+            cluster.node(2).restart();
+        }
+        cluster.pass(Duration.ofSeconds(10));
+        cluster.await(append("a"));
+
+        assertThat(cluster.failureOf(change(2, "a", delete, isRetry ? first.retryOf(id) : first)))
+                .isInstanceOf(PreconditionFailedException.class);
+        assertThat(keys()).containsExactly("a");
+    }
+
     @Test
     void theCopyOfARequestThatChangedNoAttributeSparesALaterOne() {
         cluster.put(1, "a", OLD);

@@ -232,9 +232,10 @@ final class PathCall {
 
     /** Completes with false if another write was first. */
     private CompletableFuture<Boolean> attempt(RegisterValue current, FileInfo file, VersionId replaced) {
-        boolean needsSpentIds =
-                SpentIds.areNeededFor(asked, paths.node().registers().hasLedgers());
-        if (needsSpentIds && !replaced.equals(id) && paths.spent().forbids(id, current, asked.isRetry())) {
+        boolean hasLedgers = paths.node().registers().hasLedgers();
+        if (asked.version().isPresent()
+                && !replaced.equals(id)
+                && paths.spent().forbids(id, current, asked.isRetry(), hasLedgers)) {
             return decline("another copy of the request may have been answered");
         }
         Terms terms = terms().asStep(id, paths.node().loop().time().millis());
@@ -251,7 +252,7 @@ final class PathCall {
         } else if (change instanceof PathChange.SetAttributes set) {
             Map<String, String> pairs = new HashMap<>(notes.pairs());
             pairs.putAll(set.notes());
-            boolean leavesNoTrace = needsSpentIds && pairs.equals(notes.pairs());
+            boolean leavesNoTrace = SpentIds.areNeededFor(asked, hasLedgers) && pairs.equals(notes.pairs());
             return race(file, changeNotes(current, new Notes(notes.tag(), pairs, notes.hold()), terms))
                     .thenCompose(won -> won.isPresent() && leavesNoTrace
                             ? paths.spent().spend(id).thenApply(told -> true)

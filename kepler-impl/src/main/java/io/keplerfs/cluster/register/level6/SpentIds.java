@@ -47,6 +47,9 @@ public final class SpentIds {
     /** The changes that this node has made, with the hash of what each has asked for. Guarded by this. */
     private final Map<VersionId, Integer> done = new LinkedHashMap<>();
 
+    /** When this node was first asked in a cluster with ledgers, which is after the rise. Guarded by this. */
+    private long ledgersSeenMillis = Long.MAX_VALUE;
+
     public SpentIds(Loop loop, Rpc rpc, Supplier<Set<NodeId>> otherNodes) {
         this.loop = loop;
         this.rpc = rpc;
@@ -101,9 +104,17 @@ public final class SpentIds {
      * Whether a request must leave alone the value that it has read. This node may have missed the message about an id that is no longer
      * new, or is older than the node. Such a request changes only a value that is older than itself. A late
      * first attempt changes none, because its caller may have taken the single steps since.
+     *
+     * <p>That also holds after the rise for a request from before it, because no ledger has its refusal.
      */
-    public synchronized boolean forbids(VersionId id, RegisterValue current, boolean isRetry) {
+    public synchronized boolean forbids(VersionId id, RegisterValue current, boolean isRetry, boolean hasLedgers) {
         long madeMillis = id.notBeforeMillis().orElse(0);
+        if (hasLedgers) {
+            ledgersSeenMillis = Math.min(ledgersSeenMillis, loop.time().millis());
+        }
+        if (madeMillis > ledgersSeenMillis) {
+            return ids.contains(id);
+        }
         long ageMillis = loop.time().millis() - madeMillis;
         long upMillis = Duration.ofNanos(loop.nanoTime() - startedNanos).toMillis();
         boolean mayBeMissed = ageMillis > Math.min(WriteRequest.NEW.toMillis(), upMillis);
