@@ -13,7 +13,7 @@ public final class ExpiryNote {
     /** The cluster writes this note in each round, so no copy of a bucket keeps it. It is empty while the first round is due. */
     public static final String ROUND = "kepler.expiry-round";
 
-    /** The name of an application follows. Such a note lists the rules that its properties have set, or that they propose. */
+    /** The name of an application follows. Such a note lists the rules that its properties have set, or have given up. */
     public static final String OF_APPLICATION = "kepler.expiry-of:";
 
     /** A note that begins otherwise is a user's own. */

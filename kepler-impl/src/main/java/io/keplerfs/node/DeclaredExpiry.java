@@ -1,13 +1,15 @@
 package io.keplerfs.node;
 
-import com.google.common.primitives.Longs;
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import com.google.common.base.Splitter;
+import com.google.common.hash.Hashing;
 import io.keplerfs.BucketSettings;
 import io.keplerfs.ExpiryRule;
 import io.keplerfs.text.ExpiryNote;
-import java.time.Duration;
-import java.time.Instant;
+import java.util.LinkedHashSet;
 import java.util.List;
-import java.util.Optional;
+import java.util.Set;
 import java.util.stream.Stream;
 import org.jspecify.annotations.NullMarked;
 
@@ -15,96 +17,47 @@ import org.jspecify.annotations.NullMarked;
  * The expiry rules that the properties of one application declare for one bucket. A note of the bucket lists the rules that this
  * application has set, so that a later start can tell them from those of operators, of code and of other applications.
  *
- * <p>The restart of an older deploy looks like a rollback, except that the newer deploy still runs. So once the application has ended a
- * rule, the bucket has a second note, and a rule that expires something earlier needs a <em>proposal</em> there. Each running instance
- * that lacks the rule erases the proposal. The rule is set only if its proposal has stayed for some time.
+ * <p>The restart of an old instance cannot be told from a rollback, and an expiry cannot be undone. So a second note lists the
+ * <em>former</em> rules of the application, and a start sets none of them again if that would expire anything earlier. The price is
+ * that a deliberate return to such a rule needs a command or another age.
  *
  * @param application its name, or empty
  */
 @NullMarked
 record DeclaredExpiry(String application, List<ExpiryRule> rules) {
-    /**
-     * A start has not watched the proposal, so it takes only one that is much older than those that {@link ExpiryWatch} takes. Without
-     * that, an application whose instances live briefly would never set a rule.
-     */
-    private static final Duration OLD_PROPOSAL = Duration.ofMinutes(10);
+    /** Each former rule takes 17 bytes of the notes. The oldest are forgotten. */
+    private static final int MOST_FORMER = 1000;
 
-    /** What a start does. */
-    BucketSettings start(Instant now, BucketSettings before) {
-        BucketSettings settings = objectIn(applyTo(before));
-        String proposal = proposalIn(settings).orElse("");
-        Long millis = Longs.tryParse(proposal.replaceFirst(" .*", ""));
-        if (millis == null || !proposedIn(settings).containsAll(rules)) {
-            return propose(now, settings);
-        }
-        Instant proposedAt = Instant.ofEpochMilli(millis);
-        if (proposedAt.isAfter(now.plus(OLD_PROPOSAL))) {
-            return propose(now, settings); // A wrong clock has dated it.
-        }
-        return proposedAt.isBefore(now.minus(OLD_PROPOSAL)) ? advance(proposal, now, settings) : settings;
-    }
-
-    /** Sets the declared rules that need no proposal, and removes those that the application has declared before. */
+    /** What a start does. In the place of a withheld rule, the application keeps its milder one. */
     BucketSettings applyTo(BucketSettings settings) {
-        if (proposalIn(settings).isEmpty()) {
-            return set(rules, settings);
-        }
+        List<ExpiryRule> withheld = withheldIn(settings);
         List<ExpiryRule> own = setIn(settings);
-        return set(
-                rules.stream()
-                        .flatMap(rule -> isCovered(rule, settings.expiry())
-                                ? Stream.of(rule)
-                                : own.stream().filter(milder -> isSameTarget(milder, rule)))
-                        .toList(),
-                settings);
+        List<ExpiryRule> next = rules.stream()
+                .flatMap(rule -> withheld.contains(rule)
+                        ? own.stream().filter(milder -> isSameTarget(milder, rule))
+                        : Stream.of(rule))
+                .toList();
+        return set(next, rememberFormer(next, settings));
     }
 
-    /** Empty if rules need no proposal in this bucket. The text is empty while there is none. */
-    Optional<String> proposalIn(BucketSettings settings) {
-        return Optional.ofNullable(settings.notes().get(noteOfProposal()));
+    /** The declared rules that no start sets, because the application has given them up before. */
+    List<ExpiryRule> withheldIn(BucketSettings settings) {
+        Set<String> former = formerIn(settings);
+        return rules.stream()
+                .filter(rule -> former.contains(hashOf(rule)) && !isCovered(rule, settings.expiry()))
+                .toList();
     }
 
-    /** Whether a declared rule waits for a proposal. One that an operator has changed or removed since the start does not. */
-    boolean isWaitingIn(BucketSettings settings) {
-        return proposalIn(settings).isPresent()
-                && !rulesIn(settings.notes().getOrDefault(note(), "")).containsAll(rules);
-    }
-
-    /** Erases a proposal that goes beyond the declared rules, and ends such rules if they were set. It makes nothing expire earlier. */
-    BucketSettings objectIn(BucketSettings settings) {
-        List<ExpiryRule> stricter = stricterIn(settings);
-        BucketSettings changed = stricter.isEmpty()
-                ? settings
-                : set(
-                        setIn(settings).stream()
-                                .flatMap(one -> stricter.contains(one)
-                                        ? rules.stream().filter(rule -> isSameTarget(rule, one))
-                                        : Stream.of(one))
-                                .toList(),
-                        settings);
-        boolean agrees = proposedIn(changed).stream().allMatch(rule -> isCovered(rule, rules));
-        return agrees ? changed : changed.withNote(noteOfProposal(), "");
-    }
-
-    /**
-     * Takes the next step for the waiting rules. It sets them if they were proposed, and otherwise proposes them.
-     *
-     * @param lasting the text that the proposal has had for long enough. Nothing happens if that has changed
-     * @param now dates a new proposal, which also tells it from an equal one that was erased
-     */
-    BucketSettings advance(String lasting, Instant now, BucketSettings settings) {
-        if (!isWaitingIn(settings) || !proposalIn(settings).equals(Optional.of(lasting))) {
-            return settings;
-        }
-        return proposedIn(settings).containsAll(rules)
-                ? set(rules, settings).withNote(noteOfProposal(), "")
-                : propose(now, settings);
-    }
-
-    private BucketSettings propose(Instant now, BucketSettings settings) {
-        return isWaitingIn(settings)
-                ? settings.withNote(noteOfProposal(), now.toEpochMilli() + " " + textOf(rules))
-                : settings;
+    /** A rule that a stricter one replaces counts too, because a later start may remove that one. */
+    private BucketSettings rememberFormer(List<ExpiryRule> next, BucketSettings settings) {
+        Set<String> former = formerIn(settings);
+        notedIn(settings).forEach(rule -> former.add(hashOf(rule)));
+        next.forEach(rule -> former.remove(hashOf(rule)));
+        List<String> newest =
+                former.stream().skip(Math.max(0, former.size() - MOST_FORMER)).toList();
+        return newest.isEmpty()
+                ? settings.withoutNote(noteOfFormer())
+                : settings.withNote(noteOfFormer(), String.join(" ", newest));
     }
 
     /** The note of another application keeps no rule, because that may be this one under an earlier name. */
@@ -113,9 +66,6 @@ record DeclaredExpiry(String application, List<ExpiryRule> rules) {
         for (ExpiryRule former : setIn(settings)) {
             if (!next.contains(former)) {
                 changed = changed.withoutExpiry(former.prefix(), former.kind());
-            }
-            if (!isCovered(former, next) && proposalIn(changed).isEmpty()) {
-                changed = changed.withNote(noteOfProposal(), "");
             }
         }
         for (ExpiryRule rule : next) {
@@ -131,23 +81,33 @@ record DeclaredExpiry(String application, List<ExpiryRule> rules) {
 
     /** A rule that somebody has changed since is no longer the application's. */
     private List<ExpiryRule> setIn(BucketSettings settings) {
-        return rulesIn(settings.notes().getOrDefault(note(), "")).stream()
-                .filter(settings.expiry()::contains)
-                .toList();
+        return notedIn(settings).stream().filter(settings.expiry()::contains).toList();
     }
 
-    private List<ExpiryRule> proposedIn(BucketSettings settings) {
-        String proposal = proposalIn(settings).orElse("");
-        return rulesIn(proposal.substring(proposal.indexOf(' ') + 1));
+    /** The rules that the last start of the application has set. */
+    List<ExpiryRule> notedIn(BucketSettings settings) {
+        return rulesIn(settings.notes().getOrDefault(note(), ""));
+    }
+
+    private Set<String> formerIn(BucketSettings settings) {
+        String hashes = settings.notes().getOrDefault(noteOfFormer(), "");
+        return new LinkedHashSet<>(Splitter.on(' ').omitEmptyStrings().splitToList(hashes));
     }
 
     private String note() {
         return ExpiryNote.OF_APPLICATION + application;
     }
 
-    /** It has its date in milliseconds, a space and the rules. */
-    private String noteOfProposal() {
-        return note() + "/proposal";
+    /** It has the hashes of the former rules with spaces between them, the oldest first. */
+    private String noteOfFormer() {
+        return note() + "/former";
+    }
+
+    private static String hashOf(ExpiryRule rule) {
+        return Hashing.sha256()
+                .hashString(textOf(List.of(rule)), UTF_8)
+                .toString()
+                .substring(0, 16);
     }
 
     /** The notes of an application have the format of the note with all rules. */

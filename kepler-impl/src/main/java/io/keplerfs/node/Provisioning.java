@@ -19,13 +19,11 @@ import io.keplerfs.admin.Rights;
 import io.keplerfs.base.async.CompletionFailures;
 import io.keplerfs.client.RemoteCluster;
 import io.keplerfs.files.EmbeddedCluster;
-import io.keplerfs.inner.InnerBucket;
 import io.keplerfs.inner.SweptPath;
 import io.keplerfs.inner.UploadPath;
 import io.keplerfs.text.ExpiryNote;
 import io.keplerfs.text.Placeholders;
 import java.time.Duration;
-import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -38,7 +36,6 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
-import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -75,8 +72,10 @@ public final class Provisioning implements AutoCloseable {
     /** Readiness does not wait for these steps. Most wait for a bucket that the application creates, perhaps only once it is ready. */
     private final List<Step> deferred = new CopyOnWriteArrayList<>();
 
-    /** By bucket. These steps are repeated until the end. */
+    /** By bucket. These steps only read, and are repeated until the end. */
     private final Map<String, Runnable> watches = new ConcurrentHashMap<>();
+
+    private final Map<String, String> withheldExpiry = new ConcurrentHashMap<>();
 
     private final Duration watchEvery;
     private final CountDownLatch created = new CountDownLatch(1);
@@ -137,7 +136,7 @@ public final class Provisioning implements AutoCloseable {
                 if (!byBucket.containsKey(listed.name())
                         && (notes.containsKey(ExpiryNote.RULES)
                                 || notes.containsKey(ExpiryNote.ROUND)
-                                || none.proposalIn(listed.settings()).isPresent())) {
+                                || !none.notedIn(listed.settings()).isEmpty())) {
                     setExpiry(cluster, listed.name(), none);
                 }
             }
@@ -169,14 +168,18 @@ public final class Provisioning implements AutoCloseable {
         return ended;
     }
 
-    /** An instance with other properties may restart at any time. So a bucket in which a rule has ended stays under watch. */
+    /** Says by bucket which declared expiry rules are not set, and what to do. That does not keep the application from being ready. */
+    public Map<String, Object> withheldExpiry() {
+        return Map.copyOf(withheldExpiry);
+    }
+
     private void setExpiry(KeplerCluster cluster, String bucket, DeclaredExpiry declared) throws KeplerException {
-        BucketSettings before = cluster.bucketInfo(bucket).settings();
-        List<ExpiryRule> ended = declared.stricterIn(before);
-        Instant now = dateFor(cluster, bucket, declared, before);
-        BucketSettings after = before;
+        BucketSettings settings = cluster.bucketInfo(bucket).settings();
+        List<ExpiryRule> ended = declared.stricterIn(settings);
         try {
-            after = change(cluster, bucket, before, settings -> declared.start(now, settings));
+            if (!declared.applyTo(settings).equals(settings)) {
+                settings = cluster.changeBucket(bucket, declared::applyTo).settings();
+            }
         } catch (InvalidRequestException | IllegalArgumentException refused) {
             // Rules that the cluster refuses must not keep the application from being ready, because its rollout would
             // stop.
@@ -186,49 +189,33 @@ public final class Provisioning implements AutoCloseable {
         if (!ended.isEmpty()) {
             log.info("the properties no longer have these expiry rules of bucket {}: {}", bucket, ended);
         }
-        if (declared.isWaitingIn(after)) {
-            log.info(
-                    "the new expiry rules of bucket {} are set once no instance without them has run for a minute or two."
-                            + " If this instance ends earlier, a start after ten minutes sets them",
-                    bucket);
-        }
-        if (declared.proposalIn(after).isPresent()) {
-            ExpiryWatch watch = new ExpiryWatch(declared);
-            watches.put(bucket, () -> look(cluster, bucket, declared, watch));
+        report(bucket, declared.withheldIn(settings));
+        if (!declared.rules().isEmpty()) {
+            watches.put(bucket, () -> look(cluster, bucket, declared));
         }
     }
 
-    private static void look(KeplerCluster cluster, String bucket, DeclaredExpiry declared, ExpiryWatch watch) {
+    /** The start of another instance may remove a rule at any time, and an operator may set it again. */
+    private void look(KeplerCluster cluster, String bucket, DeclaredExpiry declared) {
         try {
-            BucketSettings present = cluster.bucketInfo(bucket).settings();
-            Instant now = dateFor(cluster, bucket, declared, present);
-            var unused = change(cluster, bucket, present, watch.look(present, now));
+            report(bucket, declared.withheldIn(cluster.bucketInfo(bucket).settings()));
         } catch (KeplerException | IllegalArgumentException failed) {
-            watch.missLook();
             log.debug("the expiry rules of bucket {} are checked again later: {}", bucket, failed.getMessage());
         }
     }
 
-    /** The date of the cluster if a rule waits. A cluster that does not tell it must not hold up the removal of another rule. */
-    private static Instant dateFor(
-            KeplerCluster cluster, String bucket, DeclaredExpiry declared, BucketSettings present) {
-        Optional<InnerBucket> inner = InnerBucket.of(cluster.bucket(bucket));
-        if (inner.isPresent() && declared.isWaitingIn(present)) {
-            try {
-                return Waiting.forResult(inner.get().agreedDateAsync());
-            } catch (KeplerException unknown) {
-                log.debug("the own clock dates the expiry rules of bucket {}: {}", bucket, unknown.getMessage());
-            }
+    private void report(String bucket, List<ExpiryRule> withheld) {
+        if (withheld.isEmpty()) {
+            withheldExpiry.remove(bucket);
+            return;
         }
-        return Instant.now();
-    }
-
-    private static BucketSettings change(
-            KeplerCluster cluster, String bucket, BucketSettings present, UnaryOperator<BucketSettings> change)
-            throws KeplerException {
-        return change.apply(present).equals(present)
-                ? present
-                : cluster.changeBucket(bucket, change).settings();
+        String advice = "these expiry rules of bucket " + bucket
+                + " are not set, because a start with other properties has removed or lengthened them: " + withheld
+                + ". If you want them back, stop the instances that lack them. Then give the rules an age that they have never had,"
+                + " or set them once with 'kepler buckets --expire' or BucketSettings.withExpiry";
+        if (!advice.equals(withheldExpiry.put(bucket, advice))) {
+            log.warn("{}", advice);
+        }
     }
 
     void addKey(EmbeddedCluster cluster, String id, String secret) {

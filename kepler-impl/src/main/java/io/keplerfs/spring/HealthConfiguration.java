@@ -36,6 +36,7 @@ final class HealthConfiguration {
         KeplerNode node = nodes.getIfUnique();
         return () -> (node == null ? HealthReport.remote(cluster, buckets) : HealthReport.readiness(node, buckets))
                 .with("uploads", new SweepAnswers(sweeps.byName()).lastSweeps())
+                .with("expiry", buckets.withheldExpiry())
                 .with("moves", moves.progress());
     }
 

@@ -6,10 +6,7 @@ import io.keplerfs.BucketSettings;
 import io.keplerfs.ExpiryRule;
 import io.keplerfs.restore.RestorePlan;
 import java.time.Duration;
-import java.time.Instant;
-import java.util.ArrayList;
 import java.util.List;
-import java.util.stream.Stream;
 import org.jspecify.annotations.NullMarked;
 import org.junit.jupiter.api.Test;
 
@@ -28,7 +25,7 @@ class DeclaredExpiryTest {
     void aStartRemovesOnlyTheRulesOfItsApplication() {
         BucketSettings set = shop(SHORT).applyTo(BucketSettings.DEFAULTS);
 
-        assertThat(shop().applyTo(set).notes()).containsOnlyKeys("kepler.expiry-of:shop/proposal");
+        assertThat(shop().applyTo(set).notes()).containsOnlyKeys("kepler.expiry-of:shop/former");
         assertThat(new DeclaredExpiry("job", List.of()).applyTo(set)).isEqualTo(set);
         assertThat(shop().applyTo(set.withExpiry(LONG)).expiry()).containsExactly(LONG);
     }
@@ -63,72 +60,60 @@ class DeclaredExpiryTest {
         assertThat(old.applyTo(deployed).expiry()).containsExactly(LONG);
     }
 
-    /** Lets the running instances look in turn, and returns the settings after each look. */
-    private static List<BucketSettings> watch(BucketSettings first, int rounds, DeclaredExpiry... running) {
-        List<ExpiryWatch> watches = Stream.of(running).map(ExpiryWatch::new).toList();
-        List<BucketSettings> states = new ArrayList<>(List.of(first));
-        for (int round = 0; round < rounds; round++) {
-            for (ExpiryWatch watch : watches) {
-                states.add(watch.look(last(states), Instant.EPOCH.plusSeconds(states.size()))
-                        .apply(last(states)));
-            }
+    private static BucketSettings after(DeclaredExpiry... starts) {
+        BucketSettings settings = BucketSettings.DEFAULTS;
+        for (DeclaredExpiry start : starts) {
+            settings = start.applyTo(settings);
         }
-        return states;
-    }
-
-    private static BucketSettings last(List<BucketSettings> states) {
-        return states.get(states.size() - 1);
-    }
-
-    private static BucketSettings start(DeclaredExpiry instance, BucketSettings settings) {
-        return instance.start(Instant.EPOCH, settings);
+        return settings;
     }
 
     @Test
-    void anEndedRuleReturnsOnlyWhenNoInstanceWithoutItRuns() {
-        DeclaredExpiry old = shop(SHORT, LOGS);
-        DeclaredExpiry next = shop(LONG);
-        BucketSettings restarted = start(old, start(next, start(old, BucketSettings.DEFAULTS)));
+    void noNumberOfOldStartsBringsARuleBack() {
+        BucketSettings restarted = after(shop(SHORT, LOGS), shop(LONG), shop(SHORT, LOGS));
 
-        List<BucketSettings> together = watch(restarted, 1000, old, old, next);
-        assertThat(together).allSatisfy(one -> assertThat(one.expiry()).containsExactly(LONG));
-
-        List<BucketSettings> rolledBack = watch(last(together), 2 * ExpiryWatch.LOOKS + 2, old, old);
-        assertThat(last(rolledBack).expiry()).containsExactlyInAnyOrder(SHORT, LOGS);
+        assertThat(shop(SHORT, LOGS).applyTo(restarted)).isEqualTo(restarted);
+        assertThat(shop(SHORT, LOGS).withheldIn(restarted)).containsExactly(SHORT, LOGS);
     }
 
     @Test
-    void anAddedRuleThatAnOldInstanceHasRemovedReturnsWithoutAStart() {
-        BucketSettings restarted = start(shop(), start(shop(LOGS), BucketSettings.DEFAULTS));
-
-        assertThat(last(watch(restarted, 2 * ExpiryWatch.LOOKS + 2, shop(LOGS))).expiry())
-                .containsExactly(LOGS);
+    void aRuleThatWasFirstShortenedAndThenRemovedStaysAway() {
+        assertThat(after(shop(LONG), shop(SHORT), shop(), shop(LONG)).expiry()).isEmpty();
     }
 
     @Test
-    void aRuleThatWasSetWhileAnInstanceCouldNotObjectEndsAgain() {
-        BucketSettings proposed = start(shop(SHORT), start(shop(LONG), start(shop(SHORT), BucketSettings.DEFAULTS)));
-        BucketSettings set = last(watch(proposed, ExpiryWatch.LOOKS + 1, shop(SHORT)));
-        assertThat(set.expiry()).containsExactly(SHORT);
+    void aRuleThatAnOperatorHasClearedBeforeTheDeployStaysAway() {
+        BucketSettings deployed = shop().applyTo(after(shop(SHORT)).withExpiryRules(List.of()));
 
-        assertThat(last(watch(set, 1, shop(LONG))).expiry()).containsExactly(LONG);
+        assertThat(shop(SHORT).applyTo(deployed).expiry()).isEmpty();
     }
 
     @Test
-    void aRunningInstanceLeavesWhatAnOperatorHasRemoved() {
-        BucketSettings cleared =
-                start(shop(LONG), start(shop(SHORT), BucketSettings.DEFAULTS)).withExpiryRules(List.of());
-
-        assertThat(watch(cleared, 100, shop(LONG))).containsOnly(cleared);
+    void aRollbackLengthensARule() {
+        assertThat(after(shop(LONG), shop(SHORT, LOGS), shop(LONG)).expiry()).containsExactly(LONG);
     }
 
     @Test
-    void aRunningInstanceMakesNothingExpireEarlierWhileAMilderOneRuns() {
-        DeclaredExpiry old = shop(LONG);
-        DeclaredExpiry next = shop(SHORT, LOGS);
-        BucketSettings rolledBack = start(old, start(next, start(old, BucketSettings.DEFAULTS)));
+    void aFormerRuleThatSomebodyHasSetAgainBelongsToTheApplication() {
+        BucketSettings wanted = after(shop(SHORT), shop(LONG)).withExpiry(SHORT);
+        BucketSettings started = shop(SHORT).applyTo(wanted);
 
-        assertThat(watch(rolledBack, 100, next, old))
-                .allSatisfy(one -> assertThat(one.expiry()).containsExactly(LONG));
+        assertThat(shop(SHORT).withheldIn(wanted)).isEmpty();
+        assertThat(started.expiry()).containsExactly(SHORT);
+        assertThat(shop().applyTo(started).expiry()).isEmpty();
+    }
+
+    @Test
+    void aBackupKeepsTheFormerRules() {
+        BucketSettings saved = RestorePlan.portable(after(shop(SHORT), shop()));
+
+        assertThat(shop(SHORT).applyTo(saved).expiry()).isEmpty();
+    }
+
+    @Test
+    void theStoredNoteOfAProposalDoesNoHarm() {
+        BucketSettings stored = after(shop(SHORT)).withNote("kepler.expiry-of:shop/proposal", "0 expiry/1");
+
+        assertThat(shop(LOGS).applyTo(stored).expiry()).containsExactly(LOGS);
     }
 }

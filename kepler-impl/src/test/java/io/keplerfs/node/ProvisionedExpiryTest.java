@@ -19,13 +19,13 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** An application that has once removed a rule declares a new one. */
+/** An application that has once removed a rule starts again. */
 @NullMarked
 @Tag("long")
 class ProvisionedExpiryTest {
     private static final Duration PATIENCE = Duration.ofSeconds(30);
     private static final ExpiryRule EXPORTS = ExpiryRule.files("exports/", Duration.ofDays(7));
-    private static final String PROPOSAL = "kepler.expiry-of:job/proposal";
+    private static final ExpiryRule REMOVED = ExpiryRule.files("tmp/", Duration.ofDays(1));
 
     private final KeplerNode node;
 
@@ -37,7 +37,7 @@ class ProvisionedExpiryTest {
     @BeforeEach
     void removeARule() throws Exception {
         node.cluster().createBucket("reports");
-        runBriefly(ExpiryRule.files("tmp/", Duration.ofDays(1)));
+        runBriefly(REMOVED);
         runBriefly();
     }
 
@@ -62,52 +62,35 @@ class ProvisionedExpiryTest {
         return node.cluster().bucketInfo("reports").settings();
     }
 
-    private String proposal() throws KeplerException {
-        return settings().notes().getOrDefault(PROPOSAL, "");
-    }
-
-    private void ageProposal() throws KeplerException {
-        String old = proposal().replaceFirst("^\\S+", "0");
-        node.cluster().changeBucket("reports", settings -> settings.withNote(PROPOSAL, old));
-    }
-
     @Test
-    void aStartSetsTheRuleThatAnEarlierOneHasProposed() throws Exception {
-        runBriefly(EXPORTS);
-        ageProposal();
-
+    void aNewRuleIsSetAtOnce() throws Exception {
         runBriefly(EXPORTS);
 
         assertThat(settings().expiry()).containsExactly(EXPORTS);
     }
 
     @Test
-    void aStartLeavesAYoungProposalAsItIs() throws Exception {
-        runBriefly(EXPORTS);
-        String first = proposal();
-
-        runBriefly(EXPORTS);
-
-        assertThat(proposal()).isNotEmpty().isEqualTo(first);
-        assertThat(settings().expiry()).isEmpty();
-    }
-
-    @Test
-    void aStartWithoutTheRuleErasesItsProposal() throws Exception {
-        runBriefly(EXPORTS);
-        ageProposal();
-
-        runBriefly();
-
-        assertThat(proposal()).isEmpty();
-    }
-
-    @Test
-    void aRunningInstanceSetsTheRuleThatItHasProposed() throws Exception {
+    void aRunningInstanceReportsItsRuleWhileAnotherStartHasRemovedIt() throws Exception {
         try (Provisioning instance = new Provisioning(Duration.ofMillis(10))) {
             start(instance, EXPORTS);
 
-            await().atMost(PATIENCE).until(() -> settings().expiry().contains(EXPORTS));
+            runBriefly();
+
+            await().atMost(PATIENCE).until(() -> instance.withheldExpiry().containsKey("reports"));
+            assertThat(instance.obstacle()).isEmpty();
+            node.cluster().changeBucket("reports", settings -> settings.withExpiry(EXPORTS));
+            await().atMost(PATIENCE).until(() -> instance.withheldExpiry().isEmpty());
+        }
+    }
+
+    @Test
+    void anOldInstanceThatRunsAloneBringsNoRuleBack() throws Exception {
+        try (Provisioning old = new Provisioning(Duration.ofMillis(1))) {
+            start(old, REMOVED);
+
+            await().during(Duration.ofSeconds(1))
+                    .atMost(Duration.ofSeconds(10))
+                    .until(() -> settings().expiry().isEmpty());
         }
     }
 }

@@ -124,6 +124,13 @@ class AutoConfigurationTest {
                     .withPropertyValues("kepler.expiry.files=exports/tmp/=2h")
                     .run(context -> awaitRules(cluster, ofCode, ofProperty));
             application.run(context -> awaitRules(cluster, ofCode));
+            Applications.inMemory()
+                    .withBean(KeplerNode.class, () -> node, bean -> bean.setDestroyMethodName(""))
+                    .withPropertyValues("spring.application.name=shop", "kepler.expiry.files=exports/tmp/=2h")
+                    .run(context -> await().atMost(Applications.PATIENCE)
+                            .untilAsserted(() -> assertThat(health(context, "kepler").toString())
+                                    .contains("UP", "kepler buckets --expire")));
+            awaitRules(cluster, ofCode);
         }
     }
 
