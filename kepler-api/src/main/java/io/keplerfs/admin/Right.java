@@ -17,7 +17,7 @@ public enum Right {
     OPERATE,
 
     /**
-     * Keeps working at a node that has not reached a majority for over a minute. Such a node cannot learn that the key was revoked.
+     * Keeps working at a node that has not reached a majority for over a minute. Such a node cannot learn that the key was revoked, or that a policy denies its calls.
      */
     OFFLINE;
 

@@ -32,6 +32,11 @@ public record Caller(String id, Rights rights) {
         return id.isEmpty();
     }
 
+    /** Whether the caller may act on old keys and policies. The root key and the admin key cannot be given that right, and need none. */
+    public boolean worksOffline() {
+        return equals(ROOT) || equals(ADMIN) || rights.allows(Right.OFFLINE, Rights.EVERY_BUCKET);
+    }
+
     /** Whether the caller has shown a valid key. */
     public boolean hasKey() {
         return !isStranger() && !id.equals(ANONYMOUS.id);

@@ -24,6 +24,11 @@ public interface KnownBuckets {
         return CompletableFuture.completedFuture(BucketSettings.DEFAULTS);
     }
 
+    /** The settings that the node has last seen, if it has read them within a minute or can read them now. */
+    default CompletableFuture<BucketSettings> recentSettingsOf(String bucket, Duration timeout) {
+        return CompletableFuture.completedFuture(BucketSettings.DEFAULTS);
+    }
+
     /** Fails if the node has not read the settings of a bucket for a minute, and cannot read them now. They may allow too much then. */
     default CompletableFuture<?> requireRecentPolicy(String bucket) {
         return CompletableFuture.completedFuture(null);

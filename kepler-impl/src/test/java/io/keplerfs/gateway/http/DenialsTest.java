@@ -442,6 +442,40 @@ class DenialsTest {
     }
 
     @Test
+    void onlyAnOfflineKeyFollowsAPolicyThatItsNodeCannotConfirm() throws Exception {
+        try (RealGateways cluster = RealGateways.withSecret(3)) {
+            Rights rights = Rights.NONE.with(Right.READ, "*").with(Right.WRITE, "*");
+            Credentials ordinary = cluster.keys()
+                    .create(AccessKeyOptions.named("app").withRights(rights))
+                    .credentials();
+            Credentials offline = cluster.keys()
+                    .create(AccessKeyOptions.named("till").withRights(rights.with(Right.OFFLINE, "*")))
+                    .credentials();
+            String local = "?consistency=local";
+            for (Credentials key : List.of(ordinary, offline)) {
+                assertThat(cluster.get(2, "/v1/files/box" + local, key).status()).isEqualTo(200);
+            }
+            // The third node hears of this bucket, but never reads its settings from a majority.
+            cluster.nodes.get(0).cluster().createBucket(name);
+            cluster.nodes.get(0).cluster().changeBucket(name, settings -> settings.withNote("heard", ""));
+            cluster.network.isolate(cluster.nodes.get(2).id());
+            String file = cluster.url(2) + "/v1/files/" + name + "/a";
+
+            for (Credentials key : List.of(offline, RealGateways.ROOT)) {
+                assertThat(cluster.send("PUT", file + "?durability=fast", key, "1").status())
+                        .isLessThan(300);
+                assertThat(cluster.send("GET", file + local, key, "").status()).isEqualTo(200);
+            }
+            assertThat(cluster.send("GET", file + local, ordinary, "").status()).isEqualTo(503);
+            assertThat(cluster.send("PUT", file + "?durability=fast", ordinary, "2").status())
+                    .isEqualTo(503);
+            assertThat(cluster.get(2, "/v1/files/box/none" + local, ordinary).status())
+                    .as("a policy that was read within the last minute")
+                    .isEqualTo(404);
+        }
+    }
+
+    @Test
     void aPolicyThatDoesNotParseDeniesEverything() throws IOException {
         create("{");
 

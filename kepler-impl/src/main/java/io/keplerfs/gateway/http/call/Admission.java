@@ -218,10 +218,13 @@ public final class Admission {
     /** A missing bucket may be about to be restored with its policy. An ordinary call waits for that, as the request itself would. */
     private CompletableFuture<BucketSettings> settingsOf(Exchange exchange, String bucket) {
         Duration timeout = OptionsParser.namedTimeout(exchange.headers()).orElse(PutOptions.DEFAULT_TIMEOUT);
-        return authenticator
-                .buckets()
-                .settingsOf(bucket, consistencyOf(exchange.target.query()), timeout)
-                .exceptionallyCompose(Futures.recover(
+        Consistency consistency = consistencyOf(exchange.target.query());
+        // The caller chooses the consistency, so that alone must not keep a new Deny away.
+        CompletableFuture<BucketSettings> known =
+                consistency == Consistency.LOCAL && !authenticator.isOpen() && !exchange.caller.worksOffline()
+                        ? authenticator.buckets().recentSettingsOf(bucket, timeout)
+                        : authenticator.buckets().settingsOf(bucket, consistency, timeout);
+        return known.exceptionallyCompose(Futures.recover(
                         NotFoundException.class,
                         missing -> exchange.cluster().bucketInfoAsync(bucket).thenApply(BucketInfo::settings)))
                 .exceptionallyCompose(Futures.fallback(NotFoundException.class, BucketSettings.DEFAULTS));
