@@ -321,8 +321,11 @@ public final class Provisioning implements AutoCloseable {
             }
             String reason = Objects.requireNonNullElse(CompletionFailures.unwrap(failed), failed)
                     .getMessage();
+            String earlier = lastFailure;
             lastFailure = " (" + reason + ")";
-            if (attempt == 1) {
+            if (failed instanceof PreconditionFailedException && !lastFailure.equals(earlier)) {
+                log.warn("{} of the settings keeps this node from being ready: {}", step.name(), reason);
+            } else if (attempt == 1) {
                 log.info("{} is created as soon as the cluster answers: {}", step.name(), reason);
             }
             return false;
@@ -362,13 +365,21 @@ public final class Provisioning implements AutoCloseable {
                 stored = Optional.of(find(cluster, id).orElseThrow(() -> refused));
             }
         }
-        if (stored.filter(key -> !key.secret().equals(secret)).isPresent()) {
-            log.warn(
-                    "access key {} keeps its secret, which is not that of INITIAL_KEY_SECRET (initialKey). "
-                            + "To replace it, run 'kepler access remove {}', and give the new secret to: kepler access import {} --read '*' --write '*' --create '*'",
-                    id,
-                    id,
-                    id);
+        StoredKey other = stored.filter(key -> !key.secret().equals(secret)).orElse(null);
+        if (other == null) {
+            return;
+        }
+        String advice = ("access key %1$s has another secret than INITIAL_KEY_SECRET (initialKey), and keeps it. "
+                        + "To replace that secret, run 'kepler access remove %1$s', and give the new one to: "
+                        + "kepler access import %1$s --read '*' --write '*' --create '*'. "
+                        + "If the secret of the key is the right one, put it into INITIAL_KEY_SECRET or remove "
+                        + "INITIAL_KEY_ID and INITIAL_KEY_SECRET, and restart")
+                .formatted(id);
+        if (other.key().disabled()) {
+            log.warn("{}", advice);
+        } else {
+            // A rotation must not look done while the old secret works.
+            throw new PreconditionFailedException(advice);
         }
     }
 

@@ -12,6 +12,7 @@ import io.keplerfs.admin.AccessKey;
 import io.keplerfs.admin.AccessKeyOptions;
 import io.keplerfs.admin.AccessKeys;
 import io.keplerfs.admin.ClusterAdmin;
+import io.keplerfs.admin.NodeAdmin;
 import io.keplerfs.admin.Right;
 import io.keplerfs.admin.User;
 import io.keplerfs.base.notes.ReservedNotes;
@@ -96,6 +97,27 @@ class ProvisioningTest {
         assertThat(second.awaitReady(PATIENCE)).isTrue();
         assertThat(keys.list()).containsExactly(changed);
         assertThat(secrets(second)).containsExactly(SECRET);
+    }
+
+    @Test
+    void aNodeWithAnotherSecretIsNotReadyWhileTheOldOneIsValid() throws Exception {
+        KeplerNode first = start(node(1).initialKey("app", SECRET));
+        assertThat(first.awaitReady(PATIENCE)).isTrue();
+
+        KeplerNode second = start(node(2).seeds("127.0.0.1:4001").initialKey("app", "another-" + SECRET));
+
+        await().atMost(PATIENCE)
+                .until(() -> second.health().ready() || second.health().reason().contains("another secret"));
+        assertThat(second.health().ready()).isFalse();
+        assertThat(second.health().reason())
+                .contains("kepler access remove app", "remove INITIAL_KEY_ID")
+                .doesNotContain(SECRET);
+        assertThat(NodeAdmin.find(second).orElseThrow().rolloutObstacle()).isPresent();
+
+        AccessKeys keys = ClusterAdmin.of(first.cluster()).accessKeys();
+        keys.remove("app");
+        keys.importKey("app", "another-" + SECRET, AccessKeyOptions.unchanged());
+        assertThat(second.awaitReady(PATIENCE)).isTrue();
     }
 
     @Test
