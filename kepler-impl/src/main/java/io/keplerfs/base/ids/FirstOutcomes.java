@@ -50,6 +50,20 @@ public interface FirstOutcomes {
      */
     default <T> CompletableFuture<T> runOnceAsync(
             Supplier<CompletableFuture<T>> command, Supplier<CompletableFuture<T>> state) {
+        return runOnceAsync(InOutage.FAILS, command, state);
+    }
+
+    /** The same for a command that may be needed in an outage. */
+    default <T> CompletableFuture<T> runOnceAsync(
+            InOutage inOutage, Supplier<CompletableFuture<T>> command, Supplier<CompletableFuture<T>> state) {
         return command.get();
+    }
+
+    /** What a command does if too few nodes answer to tell whether another attempt has begun. */
+    enum InOutage {
+        /** It is unavailable. */
+        FAILS,
+        /** It can end the outage, so it runs, and a copy of it may run too. */
+        RUNS
     }
 }

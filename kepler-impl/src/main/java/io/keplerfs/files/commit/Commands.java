@@ -5,9 +5,11 @@ import static java.util.concurrent.CompletableFuture.failedFuture;
 
 import io.keplerfs.IndeterminateException;
 import io.keplerfs.KeplerException;
+import io.keplerfs.UnavailableException;
 import io.keplerfs.base.async.ClientRequest;
 import io.keplerfs.base.async.Futures;
 import io.keplerfs.base.async.Patience;
+import io.keplerfs.base.ids.FirstOutcomes.InOutage;
 import io.keplerfs.base.wire.WireWriter;
 import io.keplerfs.cluster.register.Terms;
 import io.keplerfs.cluster.register.value.ChangeFunction;
@@ -32,8 +34,11 @@ public record Commands(FirstAnswers answers) {
     private static final RegisterKey BEGUN = new RegisterKey("$commands", 0, "begun");
     private static final RegisterKey ANSWERED = new RegisterKey("$commands", 0, "answered");
 
-    /** Some commands end an outage, so none waits long for the ledgers. */
+    /** A command that ends an outage must not wait long for the ledgers. */
     private static final Duration TIMEOUT = Duration.ofSeconds(2);
+
+    /** Any other command fails without the ledgers, so it gives busy owners more time. */
+    private static final Duration LONG_TIMEOUT = Duration.ofSeconds(8);
 
     /**
      * An older request does not run, because the ledgers may have missed its first attempt. A client waits for 40 s before it turns to the
@@ -45,32 +50,41 @@ public record Commands(FirstAnswers answers) {
         OWN,
         /** Another attempt has begun, or may have. */
         TAKEN,
-        /** The owners cannot be asked, or keep no ledgers yet. */
-        UNCHECKED
+        /** The owners keep no ledgers yet. */
+        UNCHECKED,
+        /** The owners cannot be asked. */
+        UNANSWERED
     }
 
     /** @param state gives the answer if an earlier attempt has succeeded */
     public <T> CompletableFuture<T> runOnce(
-            ClientRequest request, Supplier<CompletableFuture<T>> command, Supplier<CompletableFuture<T>> state) {
+            ClientRequest request, InOutage inOutage, Supplier<CompletableFuture<T>> command, Supplier<CompletableFuture<T>> state) {
         VersionId id = request.id().orElseThrow();
-        Terms terms = Terms.quorum(Patience.ENDLESS.withRequest(Optional.of(request)), TIMEOUT);
-        CompletableFuture<Turn> taken = isLate(request, id) ? completedFuture(Turn.TAKEN) : takeTurn(id, terms);
+        Duration timeout = inOutage == InOutage.RUNS ? TIMEOUT : LONG_TIMEOUT;
+        Terms terms = Terms.quorum(Patience.ENDLESS.withRequest(Optional.of(request)), timeout);
+        CompletableFuture<Turn> taken = isLate(request, id) ? completedFuture(Turn.TAKEN) : takeTurn(id, terms, timeout);
         return taken.thenCompose(turn -> switch (turn) {
             case OWN -> runAndKeep(id, terms, command);
             case TAKEN -> firstAnswer(id).thenCompose(done -> state.get());
             case UNCHECKED -> command.get();
+            case UNANSWERED ->
+                inOutage == InOutage.RUNS
+                        ? command.get()
+                        : failedFuture(new UnavailableException(
+                                "too few nodes answer to make sure that this command runs only once. "
+                                        + "Look at 'kepler status', and give it again when the outage has ended"));
         });
     }
 
     /** The read tells an outage from a request that the owners have forgotten. Both would make a commit indeterminate. */
-    private CompletableFuture<Turn> takeTurn(VersionId id, Terms terms) {
+    private CompletableFuture<Turn> takeTurn(VersionId id, Terms terms, Duration timeout) {
         return !committer().registers().hasLedgers()
                 ? completedFuture(Turn.UNCHECKED)
-                : read(BEGUN)
+                : read(BEGUN, timeout)
                         .thenCompose(read -> committer().newId())
                         .thenCompose(attempt ->
                                 begin(id, new WireWriter().version(attempt).toBytes(), terms))
-                        .exceptionally(unread -> Turn.UNCHECKED);
+                        .exceptionally(unread -> Turn.UNANSWERED);
     }
 
     /** @param mark tells this attempt from the others */
@@ -83,7 +97,7 @@ public record Commands(FirstAnswers answers) {
                         ? Turn.OWN
                         : Turn.TAKEN;
             }
-            return result.isUnavailable() ? Turn.UNCHECKED : Turn.TAKEN;
+            return result.isUnavailable() ? Turn.UNANSWERED : Turn.TAKEN;
         });
     }
 
@@ -115,7 +129,7 @@ public record Commands(FirstAnswers answers) {
     }
 
     private CompletableFuture<?> firstAnswer(VersionId id) {
-        return read(ANSWERED).exceptionally(unread -> RegisterValue.NONE).thenCompose(value -> {
+        return read(ANSWERED, TIMEOUT).exceptionally(unread -> RegisterValue.NONE).thenCompose(value -> {
             Ledger.Entry first = value.ledger().find(id).orElse(null);
             if (first == null) {
                 return failedFuture(unknown(id));
@@ -129,11 +143,11 @@ public record Commands(FirstAnswers answers) {
     }
 
     /** After a merge, the reader of files refuses a register without a value, because its file may still arrive. */
-    private CompletableFuture<RegisterValue> read(RegisterKey key) {
+    private CompletableFuture<RegisterValue> read(RegisterKey key, Duration timeout) {
         return committer()
                 .views()
-                .awaitOwnership(TIMEOUT)
-                .thenCompose(ready -> committer().registers().read(key, TIMEOUT))
+                .awaitOwnership(timeout)
+                .thenCompose(ready -> committer().registers().read(key, timeout))
                 .thenApply(found -> found.value());
     }
 

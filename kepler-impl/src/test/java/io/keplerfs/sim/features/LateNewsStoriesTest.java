@@ -11,6 +11,7 @@ import io.keplerfs.Durability;
 import io.keplerfs.FileVersion;
 import io.keplerfs.ListOptions;
 import io.keplerfs.PutOptions;
+import io.keplerfs.UnavailableException;
 import io.keplerfs.access.KeyCache;
 import io.keplerfs.admin.AccessKeyOptions;
 import io.keplerfs.admin.AccessKeys;
@@ -236,6 +237,36 @@ class LateNewsStoriesTest {
             assertThat(small.isHandingOver()).isTrue();
             assertThat(answer).isCompletedWithValue(1);
         }
+    }
+
+    @Test
+    void inAnOutageOnlyACommandThatEndsItRuns() {
+        ClustersApart cluster = new ClustersApart(1, List.of(3));
+        WholeNode survivor = cluster.nodes.get(0);
+        cluster.nodes.get(1).crash();
+        cluster.nodes.get(2).crash();
+        VersionId id = VersionId.notBefore(survivor.clusterMillis(), 1);
+        FirstOutcomes outcomes = FirstOutcomes.of(Patience.ENDLESS
+                .withRequest(Optional.of(new ClientRequest(Optional.of(id), false, OptionalLong.empty())))
+                .bind(survivor.cluster()));
+        AtomicInteger runs = new AtomicInteger();
+
+        for (int copy = 0; copy < 2; copy++) {
+            CompletableFuture<Integer> answer = outcomes.runOnceAsync(
+                    () -> completedFuture(runs.incrementAndGet()), () -> completedFuture(runs.get()));
+            cluster.loop.runUntil(answer::isDone, Duration.ofSeconds(15));
+            assertThat(runs).hasValue(0);
+            assertThat(answer)
+                    .failsWithin(Duration.ZERO)
+                    .withThrowableThat()
+                    .withCauseInstanceOf(UnavailableException.class);
+        }
+        CompletableFuture<Integer> rescue = outcomes.runOnceAsync(
+                FirstOutcomes.InOutage.RUNS,
+                () -> completedFuture(runs.incrementAndGet()),
+                () -> completedFuture(runs.get()));
+        cluster.loop.runUntil(rescue::isDone, Duration.ofSeconds(15));
+        assertThat(rescue).isCompletedWithValue(1);
     }
 
     @Test

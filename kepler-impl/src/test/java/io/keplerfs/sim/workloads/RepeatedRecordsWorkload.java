@@ -44,9 +44,6 @@ import org.jspecify.annotations.Nullable;
  * <p>A request without a definite answer may run at any time, so the workload then turns to a new bucket and a new key.
  */
 public final class RepeatedRecordsWorkload implements Workload {
-    /** A command runs without its ledger if that needs longer, see docs/guarantees.md#retries. */
-    private static final Duration WAIT_FOR_LEDGER = Duration.ofSeconds(2);
-
     private static final Duration OLDEST_COMMAND = Duration.ofSeconds(65);
     private static final int CHANGES_OF_A_STEP = 2;
     private static final int LAST_COPIES = 8;
@@ -245,11 +242,7 @@ public final class RepeatedRecordsWorkload implements Workload {
 
     /** Every other command is refused. */
     private CompletableFuture<Boolean> obey(Request command, WholeNode node, long arrivedNanos) {
-        boolean mayLackLedger = run.now() - arrivedNanos >= WAIT_FOR_LEDGER.toNanos()
-                || !command.hasLedger
-                || !run.faults.isCalmSince(arrivedNanos - Duration.ofSeconds(10).toNanos())
-                || !run.owners().stream().allMatch(WholeNode::isServing);
-        boolean isExcused = mayLackLedger && arrivedNanos - command.sentNanos < OLDEST_COMMAND.toNanos();
+        boolean isExcused = !command.hasLedger && arrivedNanos - command.sentNanos < OLDEST_COMMAND.toNanos();
         if (!isExcused && ++command.checkedRuns > 1 && isJudged()) {
             world.violation("a change has happened twice: " + command + " through " + node.name());
         }

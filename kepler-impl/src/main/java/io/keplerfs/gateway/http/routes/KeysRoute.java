@@ -10,6 +10,7 @@ import io.keplerfs.access.AccessJson;
 import io.keplerfs.admin.ClusterAdmin;
 import io.keplerfs.admin.ClusterKeys;
 import io.keplerfs.admin.DataKeys;
+import io.keplerfs.base.ids.FirstOutcomes.InOutage;
 import io.keplerfs.gateway.http.call.Exchange;
 import io.keplerfs.gateway.http.call.GatewayContext;
 import io.keplerfs.gateway.http.call.RequestTarget;
@@ -32,7 +33,7 @@ import java.util.concurrent.atomic.AtomicReference;
  * <p>{@code GET /v1/keys} returns {@code {"keys":[{"fingerprint","primary","configured"}]}} with the secret in use first, and so
  * does each change. {@code POST} with {@code {"secret"}} adds a secret and names its fingerprint in {@code added}, or gets 412 on a
  * node without a secret. {@code PUT /v1/keys/{fingerprint}} uses a secret, and {@code DELETE} removes it. Removing the secret in use
- * gets 400.
+ * gets 400. Adding and using a secret also work in an outage, because a node with a wrong secret is cut off.
  *
  * <p>This class also rotates encryption keys. {@code POST /v1/data-keys/rewrap} takes {@code {"cursor"}}, or at first an empty
  * object. It runs one step, and returns {@code {"counts","next","keys":[{"name","fingerprint","position","wraps","dataKeys"}]}},
@@ -54,12 +55,12 @@ record KeysRoute(GatewayContext gateway) {
 
     void use(Exchange exchange, RequestTarget target) throws RefusedRequestException {
         target.query().allowOnly();
-        change(exchange, () -> keys().use(target.key()));
+        change(exchange, InOutage.RUNS, () -> keys().use(target.key()));
     }
 
     void remove(Exchange exchange, RequestTarget target) throws RefusedRequestException {
         target.query().allowOnly();
-        change(exchange, () -> keys().remove(target.key()));
+        change(exchange, InOutage.FAILS, () -> keys().remove(target.key()));
     }
 
     void add(Exchange exchange, RequestTarget target, JsonObject body) throws RefusedRequestException {
@@ -71,6 +72,7 @@ record KeysRoute(GatewayContext gateway) {
         exchange.then(
                 exchange.outcomes()
                         .runOnceAsync(
+                                InOutage.RUNS,
                                 () -> runOnWorker(() -> added.set(add(secret).fingerprint())),
                                 () -> failedFuture(repeated)),
                 done -> {
@@ -80,9 +82,9 @@ record KeysRoute(GatewayContext gateway) {
                 });
     }
 
-    private void change(Exchange exchange, WebExchange.Attempt change) {
+    private void change(Exchange exchange, InOutage inOutage, WebExchange.Attempt change) {
         exchange.then(
-                exchange.outcomes().runOnceAsync(() -> runOnWorker(change), () -> completedFuture(true)),
+                exchange.outcomes().runOnceAsync(inOutage, () -> runOnWorker(change), () -> completedFuture(true)),
                 done -> onWorker(exchange, () -> answer(exchange, Optional.empty())));
     }
 

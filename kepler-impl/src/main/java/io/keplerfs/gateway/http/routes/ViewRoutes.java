@@ -4,6 +4,7 @@ import io.keplerfs.InvalidRequestException;
 import io.keplerfs.NotFoundException;
 import io.keplerfs.admin.ClusterViews;
 import io.keplerfs.admin.ViewStatus;
+import io.keplerfs.base.ids.FirstOutcomes.InOutage;
 import io.keplerfs.gateway.http.call.Exchange;
 import io.keplerfs.gateway.http.call.QueryParameters;
 import io.keplerfs.gateway.http.call.RequestTarget;
@@ -39,22 +40,22 @@ final class ViewRoutes {
 
     void drain(Exchange exchange, RequestTarget target) throws RefusedRequestException {
         target.query().allowOnly();
-        change(exchange, node(target.key()), views::drainAsync);
+        change(exchange, InOutage.FAILS, node(target.key()), views::drainAsync);
     }
 
     void shrink(Exchange exchange, RequestTarget target) throws RefusedRequestException {
         target.query().allowOnly("keep");
-        change(exchange, nodes(target.query().text("keep").orElse("")), views::drainAllButAsync);
+        change(exchange, InOutage.FAILS, nodes(target.query().text("keep").orElse("")), views::drainAllButAsync);
     }
 
     void cancelDrain(Exchange exchange, RequestTarget target) throws RefusedRequestException {
         target.query().allowOnly();
-        change(exchange, node(target.key()), views::cancelDrainAsync);
+        change(exchange, InOutage.FAILS, node(target.key()), views::cancelDrainAsync);
     }
 
     void evict(Exchange exchange, RequestTarget target) throws RefusedRequestException {
         target.query().allowOnly();
-        change(exchange, node(target.key()), views::evictAsync);
+        change(exchange, InOutage.RUNS, node(target.key()), views::evictAsync);
     }
 
     void merge(Exchange exchange, RequestTarget target) throws RefusedRequestException {
@@ -66,7 +67,7 @@ final class ViewRoutes {
             throw RefusedRequestException.invalid(
                     "the parameter cluster must be the id of the other cluster, as health names it");
         }
-        change(exchange, CompletableFuture.completedFuture(cluster), views::mergeAsync);
+        change(exchange, InOutage.RUNS, CompletableFuture.completedFuture(cluster), views::mergeAsync);
     }
 
     /** Forces a view. The caller must confirm that this can lose data. */
@@ -79,7 +80,7 @@ final class ViewRoutes {
                     "a forced view loses the data that only the lost nodes had. Read docs/operating/recovery.md first, "
                             + "then add accept-data-loss=true");
         }
-        change(exchange, nodes(query.text("survivors").orElse("")), views::forceAsync);
+        change(exchange, InOutage.RUNS, nodes(query.text("survivors").orElse("")), views::forceAsync);
     }
 
     /** Finds members by their labels or ids, separated by commas. Fails with NotFoundException. */
@@ -92,10 +93,10 @@ final class ViewRoutes {
     }
 
     private <T> void change(
-            Exchange exchange, CompletableFuture<T> nodes, Function<T, CompletableFuture<Void>> change) {
+            Exchange exchange, InOutage inOutage, CompletableFuture<T> nodes, Function<T, CompletableFuture<Void>> change) {
         exchange.answer(
                 exchange.outcomes()
-                        .runOnceAsync(() -> nodes.thenCompose(change), CompletableFuture::allOf)
+                        .runOnceAsync(inOutage, () -> nodes.thenCompose(change), CompletableFuture::allOf)
                         .thenCompose(done -> views.statusAsync()),
                 ClusterJson.VIEW);
     }
