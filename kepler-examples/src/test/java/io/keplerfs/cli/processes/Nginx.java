@@ -63,6 +63,7 @@ record Nginx(Process process) implements AutoCloseable {
                         .replace("10.0.0.2:3000", "127.0.0.1:" + node)
                         .replace("10.0.0.3:3000", "127.0.0.1:" + FreePorts.next())
                         .replace("listen 443", "listen 127.0.0.1:" + port)
+                        .replace("/var/log/nginx", home.toString())
                         .replace("/etc/nginx", home.toString()));
     }
 

@@ -3,6 +3,7 @@ package io.keplerfs.cli.processes;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
 
 import io.keplerfs.Bucket;
 import io.keplerfs.Credentials;
@@ -10,6 +11,7 @@ import io.keplerfs.ForbiddenException;
 import io.keplerfs.KeplerCluster;
 import io.keplerfs.KeplerNode;
 import io.keplerfs.KeplerOptions;
+import io.keplerfs.ListOptions;
 import io.keplerfs.PutOptions;
 import io.keplerfs.admin.ClusterAdmin;
 import io.keplerfs.cli.content.SeededStream;
@@ -128,6 +130,19 @@ class NginxIT {
         KeplerOptions.Builder options = KeplerOptions.local("node-a", home.resolve("data"))
                 .httpTls(home.resolve("nodes-ca.crt"), home.resolve("nodes-ca.key"));
         running.add(Nginx.asDocumented(home, port, startNode(options, List.of(SECRET)), true));
+    }
+
+    @Test
+    void theAccessLogHasNoQuery() throws Exception {
+        startAsDocumented();
+        Credentials key = Credentials.root(SECRET).trusting(home.resolve("files.crt"));
+        try (KeplerCluster root = KeplerCluster.connect("https://127.0.0.1:" + port, key)) {
+            root.bucket("box").listPage(ListOptions.prefix("only-in-the-query"));
+        }
+
+        Path log = home.resolve("kepler.log");
+        await().untilAsserted(() -> assertThat(log).content().contains("GET /v1/files/box"));
+        assertThat(log).content().doesNotContain("only-in-the-query");
     }
 
     @Test
