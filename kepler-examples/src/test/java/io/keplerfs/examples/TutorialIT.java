@@ -107,6 +107,7 @@ class TutorialIT {
     void everyStepPrintsWhatThePageShows(String tutorial) throws IOException {
         String page = withFreePorts(tutorial);
         Files.writeString(home.resolve("App.java"), blocks(page, "java"));
+        Files.writeString(home.resolve("cluster.secret"), "7c1e9b04d3a85f62e0b7491c8d25f3a6\n");
         Deque<String> transcript =
                 new ArrayDeque<>(blocks(page, "console").lines().toList());
         assertThat(transcript).anyMatch(line -> line.startsWith(KILL));

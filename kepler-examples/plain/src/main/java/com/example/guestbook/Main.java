@@ -4,6 +4,7 @@ import io.keplerfs.KeplerException;
 import io.keplerfs.KeplerNode;
 import io.keplerfs.KeplerOptions;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -19,12 +20,13 @@ public final class Main {
             System.exit(2);
         }
         String name = arguments[0];
-        // For instances on several machines, also set bindHost and clusterSecret.
+        // For instances on several machines, also set bindHost.
         KeplerOptions options = KeplerOptions.lan()
                 .label(name)
                 .dataDirectory(Path.of("data", name))
                 .gossipPort(Integer.parseInt(arguments[1]))
                 .seeds(List.of(arguments).subList(2, arguments.length))
+                .clusterSecret(Files.readString(Path.of("cluster.secret")))
                 .transferPort(0) // any free one, which the others learn by gossip
                 .build();
         try (KeplerNode node = KeplerNode.start(options)) {
