@@ -108,9 +108,13 @@ public final class CandidateEntry implements ClusterEntry {
         });
     }
 
-    /** An empty cluster of one node dissolves when it meets another. Its node still answers, and tells only its new cluster. */
+    /**
+     * An empty cluster of one node dissolves when it meets another. Its node still answers, and tells only its new cluster. Until it
+     * names members there, this node could not join that cluster, and might found one of its own.
+     */
     private boolean hasDissolved(NodeId other, ClusterCard theirs) {
         return theirs.clusterId().isPresent()
+                && theirs.members() > 0
                 && !theirs.clusterId().equals(views.clusterId())
                 && views.ownership().map(Ownership::allMembers).equals(Optional.of(Set.of(other)));
     }

@@ -28,6 +28,8 @@ import java.util.List;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.Random;
+import java.util.Set;
+import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
@@ -180,6 +182,39 @@ class AutopilotStoriesTest {
         world.require(() -> owner.view().members().size() == 3, ofSeconds(30), "the candidate stays outside");
         candidate.awaitReady(ofSeconds(30));
         assertFiles(candidate);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"2", "20"})
+    void aCandidateOfAClusterThatHasDissolvedFoundsNoneOfItsOwn(int secondsCutOff) {
+        Instance owner = cluster(1).get(0);
+        Instance founder = new Instance(true);
+        cut(owner, founder);
+        world.pass(ofSeconds(2));
+        Instance candidate = new Instance(true);
+        cut(owner, candidate);
+        world.require(() -> candidate.lastOwnership().isPresent(), ofSeconds(5), "the candidate has no view");
+        assertThat(candidate.view().ids()).containsExactly(founder.id());
+        Set<UUID> clusters = Set.of(owner.view().clusterId(), founder.view().clusterId());
+        world.network().heal();
+        cut(owner, candidate);
+        cut(founder, candidate);
+        world.pass(ofSeconds(secondsCutOff));
+
+        world.network().heal();
+
+        world.require(
+                () -> {
+                    candidate.parts.views().clusterId().ifPresent(id -> assertThat(clusters).contains(id));
+                    return owner.view().members().size() == 3;
+                },
+                ofSeconds(40),
+                "the candidate stays outside");
+    }
+
+    private void cut(Instance one, Instance other) {
+        world.network().cut(one.id(), other.id());
+        world.network().cut(other.id(), one.id());
     }
 
     @Test
