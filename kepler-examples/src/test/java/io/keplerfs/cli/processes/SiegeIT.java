@@ -82,12 +82,8 @@ class SiegeIT {
             }
             // Only after two seconds do readers count as stalled, and give way to the burst.
             TimeUnit.SECONDS.sleep(3);
-            List<Socket> uploads = new ArrayList<>();
-            for (int i = 0; i < 500; i++) {
-                Socket upload = siege.hold(head("PUT " + FILES + i, "Content-Length: 9999999", "Expect: 100-continue"));
-                assertThat(Siege.response(upload)).startsWith("HTTP/1.1 100 ");
-                uploads.add(upload);
-            }
+            assertBurstsCostOnlyAFewReaders(siege, readers);
+            List<Socket> uploads = beginUploads(siege);
             for (Socket upload : uploads) {
                 // More than an inline file, so that the upload wants a chunk buffer.
                 // The last one sends less, so that its average falls below 1 KiB/s before its pause has lasted a
@@ -99,7 +95,7 @@ class SiegeIT {
                     "GOSSIP_PORT",
                     16,
                     ByteBuffer.allocate(10 << 20).putInt(10 << 20).array());
-            assertBurstHasCostOnlyAFewReaders(siege, readers, uploads);
+            assertNoUploadIsLost(siege, readers, uploads);
 
             assertPrompt(probe(siege, PROBES));
             daemons.join("node-b");
@@ -172,15 +168,47 @@ class SiegeIT {
         }
     }
 
-    /** Uploads that wait for their turn keep their bytes in memory. The node may evict the readers with the largest buffers for them. */
-    private static void assertBurstHasCostOnlyAFewReaders(Siege siege, List<Socket> readers, List<Socket> uploads)
+    private static List<Socket> beginUploads(Siege siege) throws IOException {
+        List<Socket> uploads = new ArrayList<>();
+        for (int i = 0; i < 500; i++) {
+            Socket upload = siege.hold(head("PUT " + FILES + i, "Content-Length: 9999999", "Expect: 100-continue"));
+            assertThat(Siege.response(upload)).startsWith("HTTP/1.1 100 ");
+            uploads.add(upload);
+        }
+        return uploads;
+    }
+
+    /**
+     * An upload that waits for its turn keeps up to 48 KB in memory, and the node may evict the readers with the largest buffers for
+     * that. How many uploads of a burst wait at once depends on the machine. Ten such readers make room for a hundred, even if all wait.
+     */
+    private static void assertBurstsCostOnlyAFewReaders(Siege siege, List<Socket> readers) throws IOException {
+        List<Socket> uploads = beginUploads(siege);
+        byte[] part = new byte[132_000];
+        for (int first = 0; first < uploads.size(); first += 100) {
+            long expected = metric(siege, "http_received_bytes_total") + 100L * part.length;
+            for (Socket upload : uploads.subList(first, first + 100)) {
+                upload.getOutputStream().write(part);
+            }
+            await().atMost(Daemons.PATIENCE)
+                    .until(() -> metric(siege, "http_received_bytes_total") >= expected
+                            && metric(siege, "admission_waiting") == 0);
+        }
+        assertNoUploadIsLost(siege, readers, uploads);
+        assertThat(readers).filteredOn(SiegeIT::isOpen).hasSizeGreaterThanOrEqualTo(90);
+        for (Socket upload : uploads) {
+            upload.close();
+        }
+        await().atMost(Daemons.PATIENCE).until(() -> metric(siege, "http_requests_in_flight") <= readers.size() + 1);
+    }
+
+    private static void assertNoUploadIsLost(Siege siege, List<Socket> readers, List<Socket> uploads)
             throws IOException {
         await().atMost(Daemons.PATIENCE).until(() -> metric(siege, "admission_waiting") == 0);
         // The call for the metrics is in flight too.
         await().atMost(Http.AT_ONCE)
                 .untilAsserted(() -> assertThat(metric(siege, "http_requests_in_flight"))
                         .isEqualTo(readers.stream().filter(SiegeIT::isOpen).count() + uploads.size() + 1));
-        assertThat(readers).filteredOn(SiegeIT::isOpen).hasSizeGreaterThanOrEqualTo(90);
         for (Socket upload : uploads) {
             assertThat(upload.getInputStream().available())
                     .as("bytes of a refusal")
