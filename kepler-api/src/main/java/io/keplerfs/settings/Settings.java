@@ -112,7 +112,7 @@ public final class Settings {
                     "Nodes that must meet to bootstrap a cluster, up to 1000. 0 means three, or the number of seed addresses if that is lower. A DNS name counts as three, and with discovery through a database one node is enough. The same on every node");
     public static final Setting<Disks> DISKS = declare("disks", Kind.choice(Disks.class), Disks.LASTING)
             .means(
-                    "`lasting` if the data directory outlives its instance, otherwise `temporary`. It decides how the cluster deploys. The same on every node");
+                    "`lasting` if the data directory outlives its instance, otherwise `temporary`, which you must set for an emptyDir or the disk of a container. It decides how the cluster deploys. The same on every node");
 
     public static final Setting<String> BACKUP = declare("backup", TEXT.checkedBy(Settings::checkBackup), null)
             .means(
