@@ -128,8 +128,9 @@ class AutoConfigurationTest {
                     .withBean(KeplerNode.class, () -> node, bean -> bean.setDestroyMethodName(""))
                     .withPropertyValues("spring.application.name=shop", "kepler.expiry.files=exports/tmp/=2h")
                     .run(context -> await().atMost(Applications.PATIENCE)
-                            .untilAsserted(() -> assertThat(health(context, "kepler").toString())
-                                    .contains("UP", "kepler buckets --expire")));
+                            .untilAsserted(
+                                    () -> assertThat(health(context, "kepler").toString())
+                                            .contains("UP", "kepler buckets --expire")));
             awaitRules(cluster, ofCode);
         }
     }

@@ -51,7 +51,10 @@ public final class MirrorCommand extends FollowerCommand {
     @Command(name = "add", description = "Copies all files, and then each change.")
     int add(
             @Mixin Names names,
-            @Option(names = "--no-deletes", description = "Files that are deleted here stay at the target. A restore brings them back, and a public policy can then publish them.")
+            @Option(
+                            names = "--no-deletes",
+                            description =
+                                    "Files that are deleted here stay at the target. A restore brings them back, and a public policy can then publish them.")
                     boolean noDeletes,
             @Option(
                             names = "--no-history",

@@ -62,7 +62,8 @@ public final class RmCommand extends ClientCommand {
     @Option(
             names = "--version",
             paramLabel = "ID",
-            description = "Remove this version or delete marker permanently, as 'kepler versions' shows it. A restore to its time then takes the next older version.")
+            description =
+                    "Remove this version or delete marker permanently, as 'kepler versions' shows it. A restore to its time then takes the next older version.")
     private Optional<VersionId> version = Optional.empty();
 
     @Option(

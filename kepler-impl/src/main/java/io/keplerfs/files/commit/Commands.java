@@ -58,11 +58,15 @@ public record Commands(FirstAnswers answers) {
 
     /** @param state gives the answer if an earlier attempt has succeeded */
     public <T> CompletableFuture<T> runOnce(
-            ClientRequest request, InOutage inOutage, Supplier<CompletableFuture<T>> command, Supplier<CompletableFuture<T>> state) {
+            ClientRequest request,
+            InOutage inOutage,
+            Supplier<CompletableFuture<T>> command,
+            Supplier<CompletableFuture<T>> state) {
         VersionId id = request.id().orElseThrow();
         Duration timeout = inOutage == InOutage.RUNS ? TIMEOUT : LONG_TIMEOUT;
         Terms terms = Terms.quorum(Patience.ENDLESS.withRequest(Optional.of(request)), timeout);
-        CompletableFuture<Turn> taken = isLate(request, id) ? completedFuture(Turn.TAKEN) : takeTurn(id, terms, timeout);
+        CompletableFuture<Turn> taken =
+                isLate(request, id) ? completedFuture(Turn.TAKEN) : takeTurn(id, terms, timeout);
         return taken.thenCompose(turn -> switch (turn) {
             case OWN -> runAndKeep(id, terms, command);
             case TAKEN -> firstAnswer(id).thenCompose(done -> state.get());
@@ -129,17 +133,19 @@ public record Commands(FirstAnswers answers) {
     }
 
     private CompletableFuture<?> firstAnswer(VersionId id) {
-        return read(ANSWERED, TIMEOUT).exceptionally(unread -> RegisterValue.NONE).thenCompose(value -> {
-            Ledger.Entry first = value.ledger().find(id).orElse(null);
-            if (first == null) {
-                return failedFuture(unknown(id));
-            } else if (first.kind() == Ledger.Verdict.DONE) {
-                return completedFuture(value);
-            }
-            ChangeResult refused =
-                    FileOutcome.refusedBefore(ANSWERED, first.outcome()).resultOn(value);
-            return failedFuture(ManifestCommitter.exceptionOf(ANSWERED, id, refused));
-        });
+        return read(ANSWERED, TIMEOUT)
+                .exceptionally(unread -> RegisterValue.NONE)
+                .thenCompose(value -> {
+                    Ledger.Entry first = value.ledger().find(id).orElse(null);
+                    if (first == null) {
+                        return failedFuture(unknown(id));
+                    } else if (first.kind() == Ledger.Verdict.DONE) {
+                        return completedFuture(value);
+                    }
+                    ChangeResult refused =
+                            FileOutcome.refusedBefore(ANSWERED, first.outcome()).resultOn(value);
+                    return failedFuture(ManifestCommitter.exceptionOf(ANSWERED, id, refused));
+                });
     }
 
     /** After a merge, the reader of files refuses a register without a value, because its file may still arrive. */

@@ -205,7 +205,11 @@ class AutopilotStoriesTest {
 
         world.require(
                 () -> {
-                    candidate.parts.views().clusterId().ifPresent(id -> assertThat(clusters).contains(id));
+                    candidate
+                            .parts
+                            .views()
+                            .clusterId()
+                            .ifPresent(id -> assertThat(clusters).contains(id));
                     return owner.view().members().size() == 3;
                 },
                 ofSeconds(40),

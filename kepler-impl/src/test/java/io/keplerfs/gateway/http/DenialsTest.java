@@ -453,7 +453,8 @@ class DenialsTest {
                     .credentials();
             String local = "?consistency=local";
             for (Credentials key : List.of(ordinary, offline)) {
-                assertThat(cluster.get(2, "/v1/files/box" + local, key).status()).isEqualTo(200);
+                assertThat(cluster.get(2, "/v1/files/box" + local, key).status())
+                        .isEqualTo(200);
             }
             // The third node hears of this bucket, but never reads its settings from a majority.
             cluster.nodes.get(0).cluster().createBucket(name);
@@ -462,12 +463,14 @@ class DenialsTest {
             String file = cluster.url(2) + "/v1/files/" + name + "/a";
 
             for (Credentials key : List.of(offline, RealGateways.ROOT)) {
-                assertThat(cluster.send("PUT", file + "?durability=fast", key, "1").status())
+                assertThat(cluster.send("PUT", file + "?durability=fast", key, "1")
+                                .status())
                         .isLessThan(300);
                 assertThat(cluster.send("GET", file + local, key, "").status()).isEqualTo(200);
             }
             assertThat(cluster.send("GET", file + local, ordinary, "").status()).isEqualTo(503);
-            assertThat(cluster.send("PUT", file + "?durability=fast", ordinary, "2").status())
+            assertThat(cluster.send("PUT", file + "?durability=fast", ordinary, "2")
+                            .status())
                     .isEqualTo(503);
             assertThat(cluster.get(2, "/v1/files/box/none" + local, ordinary).status())
                     .as("a policy that was read within the last minute")

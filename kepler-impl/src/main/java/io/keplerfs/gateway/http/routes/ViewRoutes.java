@@ -93,7 +93,10 @@ final class ViewRoutes {
     }
 
     private <T> void change(
-            Exchange exchange, InOutage inOutage, CompletableFuture<T> nodes, Function<T, CompletableFuture<Void>> change) {
+            Exchange exchange,
+            InOutage inOutage,
+            CompletableFuture<T> nodes,
+            Function<T, CompletableFuture<Void>> change) {
         exchange.answer(
                 exchange.outcomes()
                         .runOnceAsync(inOutage, () -> nodes.thenCompose(change), CompletableFuture::allOf)
