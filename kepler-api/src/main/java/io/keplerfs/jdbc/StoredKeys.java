@@ -84,7 +84,7 @@ final class StoredKeys {
         return new StoredKeys(settings, "ledger", settings.queryHash() + "/");
     }
 
-    /** The keys that a download has found only in the trash. */
+    /** The keys that a download has found only in the trash, in the form of {@link AskedFiles}. */
     static StoredKeys askedFor(SweepSettings settings) {
         return new StoredKeys(settings, "asked", "");
     }

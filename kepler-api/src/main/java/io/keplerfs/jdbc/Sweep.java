@@ -225,15 +225,15 @@ final class Sweep {
     /** It needs no trust in the keys, because a file that returns needlessly does no harm. */
     private void restore(KeysInUse keys, KeysInUse seen, List<ErasureOrder> orders)
             throws KeplerException, InterruptedException {
-        StoredKeys downloads = StoredKeys.askedFor(settings);
-        KeysInUse asked = downloads.load(claim);
+        AskedFiles asked = new AskedFiles(settings, claim, now);
         Predicate<FileInfo> isNamed = entry -> {
             tally.addToTrash(1, entry.sizeBytes());
-            expired += isExpired(entry) ? 1 : 0;
             var unused = keys.mark(entry.key());
             unused = seen.mark(entry.key());
-            if (!keys.contains(entry.key()) && asked.mark(entry.key())) {
+            if (!keys.contains(entry.key()) && asked.mark(entry)) {
                 tally.add(Count.ASKED_FOR, entry.key());
+            } else if (isExpired(entry)) {
+                expired++;
             }
             return keys.contains(entry.key());
         };
@@ -253,7 +253,7 @@ final class Sweep {
                 eraseAgain(restored, orders);
             }
         });
-        var unused = write(() -> downloads.replaceWith(asked.marked()));
+        var unused = write(asked::storeMarked);
     }
 
     /** An erasure may have committed since the keys were read. It would take a file that has just returned for a later upload. */
@@ -338,7 +338,8 @@ final class Sweep {
             return;
         }
         KeysInUse second = readKeys(key -> true);
-        walkTrash(this::isExpired, entries -> {
+        AskedFiles asked = new AskedFiles(settings, claim, now);
+        walkTrash(entry -> isExpired(entry) && !asked.mark(entry), entries -> {
             List<FileInfo> named = entries.stream()
                     .filter(entry -> first.contains(entry.key()) || second.contains(entry.key()))
                     .toList();

@@ -145,7 +145,10 @@ public final class SweepReport {
         return keysOf(Count.MISSING);
     }
 
-    /** How many files of the trash a download has asked for, although the query does not return their keys. The query may lack their rows. */
+    /**
+     * How many files of the trash downloads still ask for, although the query does not return their keys. The query may lack their rows, so
+     * they stay for up to twelve times {@link UploadSweeper#withKeep keep}.
+     */
     public long askedFor() {
         return count(Count.ASKED_FOR);
     }

@@ -38,7 +38,8 @@ import org.jspecify.annotations.Nullable;
  *   <li>A file whose key the query has returned, and no longer returns, moves to the trash once it is older than {@link #withAfter after}.
  *   <li>Any other file that no row names is {@linkplain SweepReport#unclaimed() unclaimed}, and stays until you {@link #confirm} a sweep.
  *   <li>A file in the trash that a row names comes back, with its type and metadata.
- *   <li>A file that has been in the trash for {@link #withKeep keep} is deleted for good.
+ *   <li>A file that has been in the trash for {@link #withKeep keep} is deleted for good, unless downloads still {@linkplain
+ *       SweepReport#askedFor() ask for it}.
  *   <li>A key whose file is nowhere is {@linkplain SweepReport#missing() reported}.
  * </ul>
  *

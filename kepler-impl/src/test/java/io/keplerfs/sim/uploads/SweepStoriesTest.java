@@ -373,6 +373,64 @@ class SweepStoriesTest {
         assertThat(sweeper.lastSweep().orElseThrow().askedFor()).isZero();
     }
 
+    /** Leaves "unused" in the trash, and a sweeper that runs. */
+    private void oneFileIsInTheTrash() {
+        oneFileLosesItsRow();
+        call(sweeper::sweep);
+        running(sweeper);
+    }
+
+    private void downloadFor(Duration time) {
+        for (long minute = 0; minute < time.toMinutes(); minute += 4) {
+            sweeper.miss("documents/unused");
+            world.pass(ofMinutes(4));
+        }
+    }
+
+    @Test
+    void aFileThatDownloadsAskForOutlastsKeepAndComesBackForItsRow() {
+        oneFileIsInTheTrash();
+        downloadFor(KEEP.multipliedBy(3));
+        world.pass(KEEP.minusMinutes(5));
+        assertThat(call(sweeper::dryRun).deletedKeys()).isEmpty();
+        assertThat(call(sweeper::sweep).askedFor()).isOne();
+
+        name("used", "unused");
+        call(sweeper::sweep);
+
+        assertThat(in(files)).containsExactly("unused", "used");
+    }
+
+    @Test
+    void aFileExpiresWhenDownloadsHaveStoppedAskingForIt() {
+        oneFileIsInTheTrash();
+        downloadFor(ofMinutes(4));
+        world.pass(KEEP.multipliedBy(2));
+
+        assertThat(call(sweeper::sweep).askedFor()).isZero();
+        assertThat(in(trash)).isEmpty();
+    }
+
+    @Test
+    void aStaleLinkKeepsNoFileForEver() {
+        oneFileIsInTheTrash();
+        downloadFor(KEEP.multipliedBy(11));
+        assertThat(in(trash)).containsExactly("unused");
+
+        downloadFor(KEEP.multipliedBy(2));
+
+        assertThat(in(trash)).isEmpty();
+    }
+
+    @Test
+    void anErasureTakesAFileThatDownloadsAskFor() {
+        oneFileIsInTheTrash();
+        downloadFor(KEEP.multipliedBy(2));
+
+        assertThat(call(() -> sweeper.erase("documents/unused")).erased()).isOne();
+        assertThat(in(trash)).isEmpty();
+    }
+
     @Test
     void aFileWhoseNotesChangeBetweenItsCopyAndItsDeleteStays() {
         oneFileLosesItsRow();
