@@ -23,6 +23,9 @@ public final class SweptPath implements AutoCloseable {
         /** Lets the query decide about these files, although it may never have returned their keys. Durable on return. */
         void addToLedger(Collection<String> keys) throws KeplerException;
 
+        /** A row that the query covers has been committed with this key. The ledger gets it within seconds. It does not block. */
+        void noteRow(String key);
+
         /** A download has not found this file. Returns whether it is back from the trash within the timeout. */
         boolean awaitReturn(String key, Duration timeout) throws KeplerException, InterruptedException;
 
@@ -87,6 +90,9 @@ public final class SweptPath implements AutoCloseable {
 
         @Override
         public void addToLedger(Collection<String> keys) {}
+
+        @Override
+        public void noteRow(String key) {}
 
         @Override
         public boolean awaitReturn(String key, Duration timeout) {

@@ -19,6 +19,7 @@ import java.util.Optional;
 import java.util.Queue;
 import java.util.Set;
 import java.util.concurrent.ArrayBlockingQueue;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Semaphore;
 
 /**
@@ -37,6 +38,9 @@ final class SweepSchedule {
     /** Links to removed files must not take all threads of a web server. Further downloads do not wait. */
     private static final int MOST_WAITING_DOWNLOADS = 16;
 
+    /** Limits the memory. The readings find the keys of further rows. */
+    private static final int MOST_NOTED_ROWS = 100_000;
+
     private static final int MOST_LOGGED_KEYS = 10;
 
     private static final System.Logger log = System.getLogger(UploadSweeper.class.getName());
@@ -46,6 +50,7 @@ final class SweepSchedule {
     private final SweepTurns turns;
     private final OpenErasures erasures;
     private final Queue<String> misses = new ArrayBlockingQueue<>(MOST_MISSES);
+    private final Set<String> notedRows = ConcurrentHashMap.newKeySet();
     private final Semaphore waitingDownloads = new Semaphore(MOST_WAITING_DOWNLOADS);
     private volatile Optional<SweepReport> last = Optional.empty();
 
@@ -92,6 +97,26 @@ final class SweepSchedule {
         TrashBucket.prepare(settings.cluster(), settings.path());
         StoredKeys.ledger(settings).add(KeysInUse.of(keys));
         requestReading();
+    }
+
+    /** The next step adds the key to the ledger, so that an upload costs no second write. */
+    void noteRow(String key) {
+        if (notedRows.size() < MOST_NOTED_ROWS) {
+            notedRows.add(key);
+        }
+    }
+
+    /** A ledger would make a cluster without the files of the rows pass for their home. After a failure, the keys wait for the next call. */
+    void storeNotedRows() {
+        List<String> keys = List.copyOf(notedRows);
+        try {
+            if (!keys.isEmpty() && new PathHome(settings).isHome()) {
+                addToLedger(keys);
+            }
+            keys.forEach(notedRows::remove);
+        } catch (KeplerException | IllegalStateException failure) {
+            log.log(Level.DEBUG, "the ledger of " + settings.path() + " lacks the keys of new rows: " + failure);
+        }
     }
 
     /**
@@ -141,6 +166,7 @@ final class SweepSchedule {
     Duration step() throws InterruptedException {
         try {
             noteMissesInTrash();
+            storeNotedRows();
             SweepTurns.Seen seen = turns.read();
             List<ErasureOrder> dueOrders = erasures.refresh().stream()
                     .filter(order -> order.isDue(settings.after(), clock.now()))

@@ -203,6 +203,11 @@ public final class UploadSweeper implements AutoCloseable {
         }
 
         @Override
+        public void noteRow(String key) {
+            schedule.noteRow(key);
+        }
+
+        @Override
         public boolean awaitReturn(String key, Duration timeout) throws KeplerException, InterruptedException {
             return schedule.awaitReturn(key, timeout, wakeUps::release);
         }
@@ -288,6 +293,7 @@ public final class UploadSweeper implements AutoCloseable {
                 wakeUps.drainPermits();
             }
         } catch (InterruptedException closing) {
+            schedule.storeNotedRows();
             log.log(Level.DEBUG, "the sweeper of " + path() + " has stopped");
         }
     }

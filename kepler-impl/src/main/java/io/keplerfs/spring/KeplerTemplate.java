@@ -259,7 +259,7 @@ public class KeplerTemplate {
     }
 
     /** The rows have changed already, so a failure is only logged. */
-    private static void addToLedger(SweptPath.Listener sweeper, List<String> keys) {
+    static void addToLedger(SweptPath.Listener sweeper, List<String> keys) {
         try {
             sweeper.addToLedger(keys);
         } catch (KeplerException | IllegalStateException failure) {

@@ -12,7 +12,7 @@ import org.springframework.transaction.support.TransactionSynchronization;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 
 /**
- * Remembers the keys that one transaction has stored or given up, and tells their sweepers when it ends. Spring's report of that end may
+ * Remembers the keys that one transaction has stored, written or given up, and tells their sweepers when it ends. Spring's report of that end may
  * be wrong, so nothing here deletes a file. The thread of the transaction owns it. Loading this class needs spring-tx.
  */
 final class TransactionFiles implements TransactionSynchronization {
@@ -20,9 +20,9 @@ final class TransactionFiles implements TransactionSynchronization {
     private final Map<SweptPath.Listener, List<String>> givenUp = new LinkedHashMap<>();
 
     /** Each learns whether its transaction has committed. */
-    private final List<Consumer<Boolean>> erasures = new ArrayList<>();
+    private final List<Consumer<Boolean>> actions = new ArrayList<>();
 
-    private final IdentityHashMap<Object, Integer> erasuresBeforeSavepoint = new IdentityHashMap<>();
+    private final IdentityHashMap<Object, Integer> actionsBeforeSavepoint = new IdentityHashMap<>();
     private final BiConsumer<SweptPath.Listener, List<String>> addToLedger;
 
     private TransactionFiles(BiConsumer<SweptPath.Listener, List<String>> addToLedger) {
@@ -56,20 +56,29 @@ final class TransactionFiles implements TransactionSynchronization {
     }
 
     void hasOrdered(Consumer<Boolean> erasure) {
-        erasures.add(erasure);
+        actions.add(erasure);
+    }
+
+    /** The key is in a column that the query of the sweeper reads. After a rollback, it may still belong to a table that the query lacks. */
+    void hasWritten(SweptPath.Listener sweeper, String key) {
+        actions.add(isCommit -> {
+            if (isCommit) {
+                sweeper.noteRow(key);
+            }
+        });
     }
 
     @Override
     public void savepoint(Object savepoint) {
-        erasuresBeforeSavepoint.put(savepoint, erasures.size());
+        actionsBeforeSavepoint.put(savepoint, actions.size());
     }
 
     /** A savepoint that this object does not know is older than it. */
     @Override
     public void savepointRollback(Object savepoint) {
-        int kept = erasuresBeforeSavepoint.getOrDefault(savepoint, 0);
-        while (erasures.size() > kept) {
-            erasures.remove(kept).accept(false);
+        int kept = actionsBeforeSavepoint.getOrDefault(savepoint, 0);
+        while (actions.size() > kept) {
+            actions.remove(kept).accept(false);
         }
     }
 
@@ -77,7 +86,7 @@ final class TransactionFiles implements TransactionSynchronization {
     @Override
     public void afterCompletion(int status) {
         if (status != STATUS_UNKNOWN) {
-            erasures.forEach(erasure -> erasure.accept(status == STATUS_COMMITTED));
+            actions.forEach(erasure -> erasure.accept(status == STATUS_COMMITTED));
         }
         stored.keySet().forEach(SweptPath.Listener::requestReading);
         if (status == STATUS_COMMITTED) {

@@ -174,6 +174,7 @@ final class UploadSweeps implements SmartLifecycle, AutoCloseable {
                 throw properties.invalid(entry.property(), refused.getMessage());
             }
         });
+        attachments.get().units().forEach(unit -> unit.writes().accept(this::noteWritten));
         sweepers = Collections.unmodifiableMap(found);
         started.complete(sweepers.values());
         report();
@@ -182,6 +183,16 @@ final class UploadSweeps implements SmartLifecycle, AutoCloseable {
                 begin(Objects.requireNonNull(checks.get(name)), entry.path());
             }
         });
+    }
+
+    /** Each entry reads all attachments of its bucket. A sweeper of the application's own may read none, so it learns nothing. */
+    private void noteWritten(String bucket, String key) {
+        if (TransactionFiles.isInTransaction()
+                && entries.values().stream().anyMatch(entry -> entry.path().covers(bucket, key))) {
+            SweptPath.find(clusters.getObject(), bucket, key)
+                    .ifPresent(sweeper -> TransactionFiles.current(KeplerTemplate::addToLedger)
+                            .hasWritten(sweeper, key));
+        }
     }
 
     /** Gives a folder of attachments a sweeper, unless an entry of the settings has that path. */

@@ -59,6 +59,10 @@ public final class VirtualSweeper {
         schedule.addToLedger(keys);
     }
 
+    public void noteRow(String key) {
+        schedule.noteRow(key);
+    }
+
     public boolean awaitReturn(String key, Duration timeout) throws KeplerException, InterruptedException {
         return schedule.awaitReturn(key, timeout, () -> {});
     }

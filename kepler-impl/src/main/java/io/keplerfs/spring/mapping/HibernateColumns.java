@@ -1,16 +1,22 @@
 package io.keplerfs.spring.mapping;
 
 import java.lang.reflect.AnnotatedElement;
+import java.lang.reflect.Member;
 import java.lang.reflect.Type;
 import java.util.ArrayList;
+import java.util.Collection;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Function;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.hibernate.Hibernate;
 import org.hibernate.metamodel.MappingMetamodel;
 import org.hibernate.metamodel.mapping.AttributeMapping;
 import org.hibernate.metamodel.mapping.BasicValuedModelPart;
@@ -21,6 +27,7 @@ import org.hibernate.metamodel.mapping.ModelPart;
 import org.hibernate.metamodel.mapping.PluralAttributeMapping;
 import org.hibernate.persister.entity.EntityPersister;
 import org.hibernate.persister.entity.UnionSubclassEntityPersister;
+import org.hibernate.property.access.spi.Getter;
 import org.hibernate.type.descriptor.java.StringJavaType;
 import org.hibernate.type.descriptor.jdbc.NVarcharJdbcType;
 import org.hibernate.type.descriptor.jdbc.VarcharJdbcType;
@@ -60,18 +67,35 @@ final class HibernateColumns {
      *
      * @param tables replace the table of a column, if there is a table for each class
      * @param isPacked whether an embeddable on the way is one column, such as JSON
+     * @param values leads from an entity to what it has in memory at this place
      */
-    private record Place(List<Step> steps, Optional<List<String>> tables, boolean isPacked) {
+    private record Place(
+            List<Step> steps,
+            Optional<List<String>> tables,
+            boolean isPacked,
+            boolean isInCollection,
+            Function<Object, Stream<?>> values) {
         Place at(Step step) {
-            return new Place(Stream.concat(steps.stream(), Stream.of(step)).toList(), tables, isPacked);
+            return new Place(
+                    Stream.concat(steps.stream(), Stream.of(step)).toList(), tables, isPacked, isInCollection, values);
         }
 
         Place inCollection() {
-            return new Place(steps, Optional.empty(), isPacked);
+            return new Place(steps, Optional.empty(), isPacked, /* isInCollection= */ true, values);
         }
 
         Place in(EmbeddableMappingType embeddable) {
-            return new Place(steps, tables, isPacked || embeddable.getAggregateMapping() != null);
+            return new Place(
+                    steps, tables, isPacked || embeddable.getAggregateMapping() != null, isInCollection, values);
+        }
+
+        Place through(Function<Object, Stream<?>> next) {
+            return new Place(
+                    steps,
+                    tables,
+                    isPacked,
+                    isInCollection,
+                    entity -> values.apply(entity).<Object>flatMap(next).filter(Objects::nonNull));
         }
     }
 
@@ -79,6 +103,10 @@ final class HibernateColumns {
     private final Set<Mark> marks;
     private final Set<Mark> reached = new HashSet<>();
     private final List<KeyColumn> columns = new ArrayList<>();
+    private final Map<Class<?>, List<KeyReader>> readers = new HashMap<>();
+
+    /** Those of the entity that the walk is in. */
+    private List<KeyReader> readersOfEntity = new ArrayList<>();
 
     HibernateColumns(Marks reader, Set<Mark> marks) {
         this.reader = reader;
@@ -96,15 +124,23 @@ final class HibernateColumns {
         return List.copyOf(columns);
     }
 
+    /** Call it after {@link #in}. */
+    Map<Class<?>, List<KeyReader>> readers() {
+        return Map.copyOf(readers);
+    }
+
     /** With a table for each class, an inherited attribute names only the table of the class that declares it. */
     private void visitEntity(EntityPersister entity) {
         Optional<List<String>> tables = entity instanceof UnionSubclassEntityPersister union
                 ? Optional.of(union.isAbstract() ? List.of() : List.of(union.getTableName()))
                 : Optional.empty();
-        Place place = new Place(List.of(), tables, /* isPacked= */ false);
+        Place place = new Place(List.of(), tables, /* isPacked= */ false, /* isInCollection= */ false, Stream::of);
         Class<?> type = entity.getMappedClass();
+        readersOfEntity = readers.computeIfAbsent(type, first -> new ArrayList<>());
         if (entity.getIdentifierMapping() instanceof EmbeddableValuedModelPart id) {
-            visitEmbeddable(id.getEmbeddableTypeDescriptor(), place);
+            visitEmbeddable(
+                    id.getEmbeddableTypeDescriptor(),
+                    id instanceof AttributeMapping embedded ? place.through(row -> valueOf(embedded, row)) : place);
         } else if (entity.getIdentifierMapping() instanceof AttributeMapping id) {
             visitAttribute(id, type, /* withSubtypes= */ false, place);
         }
@@ -119,7 +155,7 @@ final class HibernateColumns {
     }
 
     private void visitAttribute(AttributeMapping attribute, Class<?> owner, boolean withSubtypes, Place parent) {
-        Place place = parent.at(new Step(owner, attribute.getAttributeName()));
+        Place place = parent.at(new Step(owner, attribute.getAttributeName())).through(row -> valueOf(attribute, row));
         List<Mark> own = marks.stream()
                 .filter(mark -> mark.attribute().equals(attribute.getAttributeName()))
                 .filter(mark ->
@@ -134,16 +170,35 @@ final class HibernateColumns {
         }
     }
 
+    /** Empty if the value is not loaded, or if only another subtype of an embeddable has the attribute. */
+    private static Stream<?> valueOf(AttributeMapping attribute, Object owner) {
+        Getter getter = attribute.getPropertyAccess().getGetter();
+        Member member = getter.getMember();
+        return (member == null || member.getDeclaringClass().isInstance(owner))
+                        && Hibernate.isPropertyInitialized(owner, attribute.getAttributeName())
+                ? Stream.ofNullable(getter.get(owner)).filter(Hibernate::isInitialized)
+                : Stream.empty();
+    }
+
+    private static Stream<?> elementsOf(Object collection) {
+        if (collection instanceof Map<?, ?> map) {
+            return map.values().stream();
+        }
+        return collection instanceof Object[] array ? Stream.of(array) : ((Collection<?>) collection).stream();
+    }
+
     /** A map may have the keys of files as its own keys, with a caption for each. */
     private void visitCollection(PluralAttributeMapping collection, List<Mark> own, Place place) {
-        own.forEach(mark -> add(mark, collection.getElementDescriptor(), place));
-        descend(collection.getElementDescriptor(), place);
+        Place elements = place.through(HibernateColumns::elementsOf);
+        own.forEach(mark -> add(mark, collection.getElementDescriptor(), elements));
+        descend(collection.getElementDescriptor(), elements);
         ModelPart index = collection.getIndexDescriptor();
         if (index != null) {
+            Place keys = place.through(all -> all instanceof Map<?, ?> map ? map.keySet().stream() : Stream.empty());
             if (index.getJavaType().getJavaTypeClass() == String.class) {
-                own.forEach(mark -> add(mark, index, place));
+                own.forEach(mark -> add(mark, index, keys));
             }
-            descend(index, place);
+            descend(index, keys);
         }
     }
 
@@ -178,6 +233,8 @@ final class HibernateColumns {
         for (String table : place.tables().orElseGet(() -> List.of(column.getContainingTableExpression()))) {
             columns.add(new KeyColumn(mark, table, column.getSelectionExpression()));
         }
+        readersOfEntity.add(new KeyReader(
+                mark.folder().bucket(), place.steps().get(0).attribute(), place.isInCollection(), place.values()));
     }
 
     private static Optional<String> obstacleOf(BasicValuedModelPart column, Place place) {

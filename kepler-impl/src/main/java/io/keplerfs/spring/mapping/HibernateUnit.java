@@ -30,8 +30,11 @@ final class HibernateUnit {
         if (separatesTenants(hibernate.getSessionFactoryOptions())) {
             throw new UnreadableKeysException(first, "each tenant has its own schema, database or database user");
         }
+        HibernateColumns walk = new HibernateColumns(reader, marks);
         return new MappedKeys(
-                databaseOf(hibernate, first), new HibernateColumns(reader, marks).in(hibernate.getMappingMetamodel()));
+                databaseOf(hibernate, first),
+                walk.in(hibernate.getMappingMetamodel()),
+                listener -> new WrittenKeys(walk.readers(), listener).listenTo(hibernate));
     }
 
     /** Only Hibernate 7 has the two mappers. */

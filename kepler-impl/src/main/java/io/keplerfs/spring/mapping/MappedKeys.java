@@ -6,11 +6,17 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.BiConsumer;
+import java.util.function.Consumer;
 import javax.sql.DataSource;
 import org.springframework.util.ClassUtils;
 
-/** Where one persistence unit keeps keys of files. Loading this class needs the API of JPA, and no Hibernate. */
-public record MappedKeys(DataSource database, List<KeyColumn> columns) {
+/**
+ * Where one persistence unit keeps keys of files. Loading this class needs the API of JPA, and no Hibernate.
+ *
+ * @param writes takes a listener, which gets the bucket and the key whenever the unit writes to one of the columns
+ */
+public record MappedKeys(DataSource database, List<KeyColumn> columns, Consumer<BiConsumer<String, String>> writes) {
     /**
      * Returns nothing if no class of the unit has a mark. It borrows no connection.
      *

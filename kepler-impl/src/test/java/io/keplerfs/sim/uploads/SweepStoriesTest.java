@@ -336,6 +336,21 @@ class SweepStoriesTest {
     }
 
     @Test
+    void aNotedRowPutsItsKeyIntoTheLedgerOnlyOfAClusterWithFiles() {
+        name("used");
+        running(sweeper).noteRow("documents/used");
+        world.pass(ofSeconds(20));
+        assertThat(call(newSweeper(PATH)::lacksAllFiles)).isTrue();
+
+        store("used", "brief", "unclaimed");
+        sweeper.noteRow("documents/brief");
+        world.pass(AFTER.plusSeconds(1));
+        call(sweeper::sweep);
+
+        assertThat(in(trash)).containsExactly("brief");
+    }
+
+    @Test
     void aSweepCompactsTheLedgerToTheKeysThatHaveARowOrAFile() {
         abandon("expires");
         oneFileLosesItsRow();

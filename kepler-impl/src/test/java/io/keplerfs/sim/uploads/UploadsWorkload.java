@@ -538,6 +538,11 @@ public final class UploadsWorkload implements Workload {
         }
 
         @Override
+        public void noteRow(String key) {
+            throw new AssertionError("no request writes through Hibernate");
+        }
+
+        @Override
         public boolean awaitReturn(String key, Duration timeout) {
             throw new AssertionError("no request downloads through the template");
         }

@@ -7,18 +7,27 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import io.keplerfs.Bucket;
+import io.keplerfs.FileInfo;
 import io.keplerfs.jdbc.UploadSweeper;
 import io.keplerfs.spring.Attachment;
 import io.keplerfs.spring.KeplerAutoConfiguration;
 import io.keplerfs.spring.KeplerTemplate;
+import jakarta.persistence.ElementCollection;
+import jakarta.persistence.Embeddable;
 import jakarta.persistence.Entity;
+import jakarta.persistence.EntityManager;
 import jakarta.persistence.EntityManagerFactory;
+import jakarta.persistence.GeneratedValue;
 import jakarta.persistence.Id;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
 import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.function.Supplier;
 import javax.sql.DataSource;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -29,7 +38,10 @@ import org.springframework.boot.autoconfigure.AutoConfigurations;
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
 import org.springframework.context.ApplicationContext;
 import org.springframework.jdbc.core.JdbcTemplate;
+import org.springframework.orm.jpa.JpaTransactionManager;
 import org.springframework.orm.jpa.LocalContainerEntityManagerFactoryBean;
+import org.springframework.orm.jpa.SharedEntityManagerCreator;
+import org.springframework.transaction.support.TransactionTemplate;
 
 /** Runs applications with {@link Attachment} on H2. */
 @Tag("long")
@@ -56,6 +68,36 @@ class AttachmentsTest {
 
         @Attachment("files/posts/")
         String picture = "posts/of-comment";
+    }
+
+    @Embeddable
+    record Page(@Attachment("files/posts/") String image) {}
+
+    @Entity(name = "Album")
+    static class Album {
+        @Id
+        @GeneratedValue
+        int id;
+
+        @Attachment("files/posts/")
+        String cover;
+
+        String caption = "";
+
+        @ElementCollection
+        List<Page> pages = new ArrayList<>();
+
+        @Attachment("files/posts/")
+        @ElementCollection
+        Map<String, String> scans = new HashMap<>();
+
+        Album() {
+            this("");
+        }
+
+        Album(String cover) {
+            this.cover = cover;
+        }
     }
 
     private ApplicationContextRunner application() {
@@ -91,6 +133,53 @@ class AttachmentsTest {
                             .missingKeys())
                     .containsExactlyInAnyOrder("drafts/a", "drafts/published");
         });
+    }
+
+    /** The rows come and go within one transaction, so no reading can see them. */
+    @Test
+    void theFilesOfRowsThatNoQueryHasSeenGoToTheTrash() {
+        JpaApplications.with(database, Map.of(), Album.class, Page.class)
+                .withPropertyValues("kepler.uploads.posts.path=files/posts/", "kepler.uploads.posts.after=1s")
+                .run(context -> {
+                    KeplerTemplate kepler = context.getBean(KeplerTemplate.class);
+                    Bucket files = kepler.bucket("files");
+                    Supplier<String> store =
+                            () -> kepler.storeStream(files, "posts/", null, null, InputStream.nullInputStream())
+                                    .key();
+                    EntityManagerFactory unit = context.getBean(EntityManagerFactory.class);
+                    EntityManager entities = SharedEntityManagerCreator.createSharedEntityManager(unit);
+                    TransactionTemplate transaction = new TransactionTemplate(new JpaTransactionManager(unit));
+                    String ofForgottenTable = store.get();
+                    Album kept = new Album(store.get());
+                    transaction.executeWithoutResult(status -> entities.persist(kept));
+
+                    transaction.executeWithoutResult(status -> {
+                        entities.persist(new Album(ofForgottenTable));
+                        entities.flush();
+                        status.setRollbackOnly();
+                    });
+                    transaction.executeWithoutResult(status -> {
+                        Album brief = new Album(store.get());
+                        brief.caption = ofForgottenTable;
+                        brief.pages.add(new Page(store.get()));
+                        entities.persist(brief);
+                        entities.flush();
+                        brief.cover = store.get();
+                        entities.flush();
+                        brief.scans.put(store.get(), store.get());
+                        entities.flush();
+                        entities.createQuery("DELETE FROM Album WHERE id = " + brief.id)
+                                .executeUpdate();
+                    });
+
+                    UploadSweeper sweeper = context.getBean(UploadSweeper.class);
+                    await().atMost(Duration.ofSeconds(20)).untilAsserted(() -> {
+                        assertThat(sweeper.sweep().unclaimedKeys()).containsExactly(ofForgottenTable);
+                        assertThat(files.list(""))
+                                .extracting(FileInfo::key)
+                                .containsExactlyInAnyOrder(kept.cover, ofForgottenTable);
+                    });
+                });
     }
 
     @Test
