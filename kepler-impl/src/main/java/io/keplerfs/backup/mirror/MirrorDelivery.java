@@ -276,10 +276,22 @@ public final class MirrorDelivery implements Delivery {
         }
         Set<String> due = new TreeSet<>(unanswered().takeDue());
         page.changes().forEach(change -> due.remove(change.key()));
+        if (!options.deletes()) {
+            // The copy of a deleted file stays anyway, and a second delivery could lose its mark as private.
+            due.removeIf(this::mayBeDeleted);
+        }
         return new Selection(
                 Stream.concat(page.changes().stream(), due.stream().map(MirrorDelivery::presentStateOf))
                         .toList(),
                 memo);
+    }
+
+    private boolean mayBeDeleted(String key) {
+        try {
+            return !source.exists(key);
+        } catch (KeplerException unknown) {
+            return true;
+        }
     }
 
     private static Change presentStateOf(String key) {
@@ -420,7 +432,7 @@ public final class MirrorDelivery implements Delivery {
     private Sent send(Change change) throws IOException {
         String key = change.key();
         boolean deletes = options.deletes() && !keepsCopy(change);
-        if (hasWriters() && isInBacklog().get()) {
+        if (isInBacklog().get()) {
             unanswered().addInherited(key, guard.mark().step() - 1);
         }
         long unansweredBefore = site.unansweredWrites();
@@ -438,7 +450,7 @@ public final class MirrorDelivery implements Delivery {
                             transfer,
                             owner.isPresent())
                     .run(key);
-            if (hasWriters() && site.unansweredWrites() > unansweredBefore) {
+            if (site.unansweredWrites() > unansweredBefore) {
                 unanswered().add(key, guard.mark().step());
             }
             Optional<IndexLine> line = lineOf(key, result);
@@ -452,9 +464,7 @@ public final class MirrorDelivery implements Delivery {
             noteRefusal(key);
             throw refused;
         } catch (IOException brokenOff) {
-            if (hasWriters()) {
-                unanswered().add(key, guard.mark().step());
-            }
+            unanswered().add(key, guard.mark().step());
             throw brokenOff;
         }
     }

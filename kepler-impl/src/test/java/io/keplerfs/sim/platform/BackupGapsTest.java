@@ -216,6 +216,23 @@ class BackupGapsTest {
         });
     }
 
+    @Test
+    void theMirrorOfLastingDisksUndoesALateRequestToo() {
+        play(withBackup(true), run -> {
+            run.world.pass(Duration.ofSeconds(10));
+            run.offsite().stalled.add("late");
+            done(run, bucket -> bucket.putAsync("late", new byte[1]));
+            run.world.pass(Duration.ofSeconds(5));
+            done(run, bucket -> bucket.deleteAsync("late"));
+            run.offsite().stalled.clear();
+            run.world.pass(Duration.ofSeconds(45));
+            applyStalledPut(run);
+            run.world.pass(Duration.ofSeconds(150));
+
+            assertThat(hasCopy(run, "late")).isFalse();
+        });
+    }
+
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
     void aMemberWithoutTheBackupStaysOutUntilTheRestoreHasEnded(boolean ownsData) {
