@@ -78,6 +78,7 @@ public final class BackupKeeper {
     private final BackupPlan plan;
     private final OwnCluster own;
     private final LongSupplier clusterMillis;
+    private final LeaseWatch leaseWatch = new LeaseWatch();
 
     /** Those who wait for the next round. */
     private final Queue<CompletableFuture<Void>> requests = new ConcurrentLinkedQueue<>();
@@ -196,6 +197,10 @@ public final class BackupKeeper {
         return known.filter(last -> own.id().equals(Optional.of(last.cluster))).map(Known::state);
     }
 
+    LeaseWatch leaseWatch() {
+        return leaseWatch;
+    }
+
     void learn(UUID cluster, Optional<BackupState> state) {
         known = state.map(read -> new Known(cluster, read));
     }
@@ -243,7 +248,7 @@ public final class BackupKeeper {
         try {
             Duration pause = LOOK_EVERY;
             if (own.id().isEmpty()) {
-                outlook = new RestoreSources(plan, environment, own).outlook();
+                outlook = new RestoreSources(plan, environment, own, leaseWatch).outlook();
             } else if (plan.backup().isPresent()) {
                 outlook = Outlook.UNREAD;
                 pause = keep(CatalogUpdate.of(plan, environment, own), !waiting.isEmpty());

@@ -110,6 +110,7 @@ public final class BackupSetup {
             try {
                 Outcome outcome = tryToOpen(hasServed);
                 if (outcome == Outcome.OPENED) {
+                    keeper.leaseWatch().forget();
                     break;
                 } else if (outcome == Outcome.WAITS) {
                     clock.pause(LOOK_EVERY);
@@ -166,7 +167,7 @@ public final class BackupSetup {
             return Outcome.WAITS;
         }
         Optional<RestoreSources.Found> sources =
-                new RestoreSources(plan, environment, own).find(host, stage.restore.isPresent());
+                new RestoreSources(plan, environment, own, keeper.leaseWatch()).find(host, stage.restore.isPresent());
         if (sources.isEmpty()) {
             // The backup has its lineage before the cluster has its first file.
             BackupState first = CatalogUpdate.of(plan, environment, own).run();

@@ -37,7 +37,7 @@ public interface OwnCluster {
     /** Empty without discovery. */
     Optional<Memory> memory();
 
-    /** Whether an operator has told this node to adopt a backup that discovery does not know. */
+    /** Whether an operator has told this node to adopt a backup that may be that of another environment. */
     boolean hasOrderToAdopt();
 
     /**

@@ -25,7 +25,7 @@ import java.util.Set;
 import java.util.UUID;
 
 /** Finds the backup from which an empty cluster gets each bucket. It changes nothing at a target, and each failure says what to do. */
-record RestoreSources(BackupPlan plan, BackupEnvironment environment, OwnCluster own) {
+record RestoreSources(BackupPlan plan, BackupEnvironment environment, OwnCluster own, LeaseWatch watch) {
     private static final String REFUSAL = "this cluster is empty, and serves no files, because ";
 
     /** An owner writes a change of settings into both claim and catalog within seconds. Only an earlier release writes the claim alone. */
@@ -89,6 +89,7 @@ record RestoreSources(BackupPlan plan, BackupEnvironment environment, OwnCluster
                 Optional<BackupHome.Held> held = ours.filter(this::provesOwn).isPresent()
                         ? ours.get().home().leaseOfAnother(Optional.empty())
                         : Optional.empty();
+                held.ifPresent(watch::see);
                 if (held.isEmpty()) {
                     Optional<Seen> other = restoreFrom.isPresent() && ours.isEmpty()
                             ? BackupHome.find(homesAt(restoreFrom.get()))
@@ -243,8 +244,16 @@ record RestoreSources(BackupPlan plan, BackupEnvironment environment, OwnCluster
         }
         Optional<BackupHome.Held> held = seen.home().leaseOfAnother(self);
         if (held.isPresent()) {
+            watch.see(held.get());
             throw new OperatorNeededException("the restore of the backup waits, because "
                     + held.get().lease().describe());
+        }
+        Optional<UUID> neighbour = watch.neighbour();
+        if (neighbour.isPresent() && self.filter(seen.catalog()::isOwnedBy).isEmpty() && !own.hasOrderToAdopt()) {
+            throw new OperatorNeededException(refusalToAdopt(
+                    seen,
+                    "the backup of the cluster " + neighbour.get() + ", which has run beside this node for over "
+                            + LeaseWatch.LONGEST_OVERLAP.toMinutes() + " minutes, so this may be another environment"));
         }
     }
 
@@ -270,11 +279,14 @@ record RestoreSources(BackupPlan plan, BackupEnvironment environment, OwnCluster
             why =
                     "another backup than the one that was last written with this database. Check whether a deploy has changed the target";
         }
+        return Optional.of(refusalToAdopt(seen, why));
+    }
+
+    private static String refusalToAdopt(Seen seen, String why) {
         String name = seen.home().target().name();
-        return Optional.of(
-                REFUSAL + "target '" + name + "' holds " + why + ". Nothing was written there. "
-                        + adviceForStaging(name)
-                        + ". If this environment owns that backup, post the action 'adopt' to /actuator/kepler/backup, or call NodeAdmin.adoptBackup");
+        return REFUSAL + "target '" + name + "' holds " + why + ". Nothing was written there. "
+                + adviceForStaging(name)
+                + ". If this environment owns that backup, post the action 'adopt' to /actuator/kepler/backup, or call NodeAdmin.adoptBackup";
     }
 
     /** Staging gets a new copy of the database of production from time to time. */

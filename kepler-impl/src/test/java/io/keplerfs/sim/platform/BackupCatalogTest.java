@@ -21,11 +21,13 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.BiConsumer;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Proves that a backup covers its whole cluster, and that no second cluster takes it over. */
 @Tag("long")
@@ -302,6 +304,55 @@ class BackupCatalogTest {
             run.platform.wanted().get(1).orderAdoption();
 
             new BackupScenes(run).awaitRestore();
+        });
+    }
+
+    /** An instance with the settings and a copy of the database of production cannot reach it, and is still there when it stops. */
+    private static void outlastProduction(Duration beside, BiConsumer<PlatformRun, Instance> then) {
+        PlatformRun.check(temporary(), run -> {
+            run.traffic.pause();
+            run.platform.backupOfStaging = run.platform.backup;
+            try (SeedDatabase copy = run.platform.database.copy()) {
+                Instance clone = run.platform.startStranger(copy);
+                for (Instance other : run.platform.wanted()) {
+                    run.world.network().cut(clone.machine(), other.machine());
+                    run.world.network().cut(other.machine(), clone.machine());
+                }
+                run.world.pass(beside);
+                assertThat(clone.askForHealth().reason()).contains("holds the lease");
+                new BackupScenes(run).stopAll(run.platform.wanted());
+                then.accept(run, clone);
+                run.platform.kill(clone);
+                run.world.pass(Duration.ofMinutes(1));
+                new BackupScenes(run).replaceCluster(3);
+            }
+        });
+    }
+
+    @Test
+    void aCloneThatHasWaitedBesideProductionTakesNoBackupWhenThatStops() {
+        outlastProduction(Duration.ofMinutes(17), (run, clone) -> {
+            run.world.pass(Duration.ofMinutes(4));
+
+            assertThat(run.offsite().requests)
+                    .noneMatch(request -> request.sender() == clone && (request.isWrite() || request.fetchesFile()));
+            assertThat(clone.askForHealth().reason()).contains("kepler.restore-from", "'adopt'");
+        });
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {10, 17})
+    void aSuccessorThatCannotReachTheOldInstancesNeedsAnOrderOnlyAfterALongWait(int minutes) {
+        outlastProduction(Duration.ofMinutes(minutes), (run, successor) -> {
+            if (minutes > 15) {
+                successor.orderAdoption();
+            }
+
+            assertThat(run.world.becomesTrue(successor::isReady, Duration.ofMinutes(5)))
+                    .as(successor::describe)
+                    .isTrue();
+            run.platform.stop(successor);
+            run.world.becomesTrue(() -> !successor.isUp(), Duration.ofMinutes(1));
         });
     }
 
