@@ -109,16 +109,13 @@ record OutboxTable(DataSource database, TableName name) {
 
     /**
      * Stands for this table in the notes of its uploads. It follows the database to another address. A copy of the database under another
-     * name has another mark, so it aborts none of them. Call it after {@link #check}.
+     * name has another mark, so it aborts none of them. Without an id, nothing tells two databases apart, so each call gives a new
+     * mark. Call it after {@link #check}.
      */
     String mark() throws SQLException {
-        Optional<String> id = ownId();
+        String id = ownId().orElseGet(() -> UUID.randomUUID().toString());
         try (Connection connection = database.getConnection()) {
-            String place = Transactions.commit(connection, () -> {
-                String url = String.valueOf(connection.getMetaData().getURL());
-                String address = url.replaceFirst("[?;].*", "").replaceFirst(".*@", "");
-                return id.orElse(address) + " " + connection.getCatalog();
-            });
+            String place = id + " " + Transactions.commit(connection, () -> String.valueOf(connection.getCatalog()));
             return UUID.nameUUIDFromBytes((place + " " + name.sql()).getBytes(UTF_8))
                     .toString();
         }
@@ -132,7 +129,7 @@ record OutboxTable(DataSource database, TableName name) {
         } catch (SQLException failed) {
             log.log(
                     Level.WARNING,
-                    "the outbox recognizes its uploads only by the address of the database. Create the table kepler_outbox_id"
+                    "uploads that are rolled back will stay after this outbox has ended. Create the table kepler_outbox_id"
                             + " as in docs/java/outbox.md, and grant SELECT and INSERT on it: " + failed.getMessage());
             return Optional.empty();
         }

@@ -25,6 +25,7 @@ import io.keplerfs.Notes;
 import io.keplerfs.PartUpload;
 import io.keplerfs.PartUploadInfo;
 import io.keplerfs.PutOptions;
+import io.keplerfs.inner.OutboxNote;
 import io.keplerfs.jdbc.OutboxTable.Row;
 import io.keplerfs.values.VersionId;
 import java.io.ByteArrayInputStream;
@@ -198,13 +199,18 @@ class KeplerOutboxTest {
     }
 
     @Test
-    void theMarkIsTheAddressInASchemaWithoutTheTableOfTheId() throws Exception {
+    void anOutboxWithoutAnIdSparesTheUploadsOfAnotherDatabaseAtItsAddress() throws Exception {
         transaction.createStatement().execute("DROP TABLE kepler_outbox_id");
         transaction.commit();
 
-        assertThat(markAt("jdbc:one", database))
-                .isEqualTo(markAt("jdbc:one", database))
-                .isNotEqualTo(markAt("jdbc:other", database));
+        table.check();
+        Notes ofOtherDatabase = Notes.NONE.with(OutboxNote.NAME, markAt("jdbc:sidecar", database));
+        bucket.beginParts(
+                "42.pdf", PutOptions.defaults().withNotes(ofOtherDatabase).withoutExpiry());
+
+        cleanUp(markAt("jdbc:sidecar", database), ANY_AGE);
+
+        assertThat(bucket.partUploads().list("")).hasSize(1);
     }
 
     @Test
