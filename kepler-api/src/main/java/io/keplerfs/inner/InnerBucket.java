@@ -41,6 +41,12 @@ public interface InnerBucket extends Bucket, InnerNotes {
                         + ". Pass the bucket or the cluster without its wrapper or proxy"));
     }
 
+    /** Waits for the {@linkplain #agreedDateAsync date of most members}. For a bucket of an application, it is that of the own clock. */
+    static Instant agreedDateOf(Bucket bucket) throws KeplerException {
+        Optional<InnerBucket> inner = of(bucket);
+        return inner.isPresent() ? Waiting.forResult(inner.get().agreedDateAsync()) : Instant.now();
+    }
+
     /** Reads a page of any bucket. That of an application gets the cursor alone. */
     static ChangePage changePageOf(Bucket bucket, FeedQuery query) throws KeplerException {
         Optional<InnerBucket> inner = of(bucket);

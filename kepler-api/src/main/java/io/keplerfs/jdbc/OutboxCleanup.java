@@ -10,7 +10,6 @@ import io.keplerfs.NotFoundException;
 import io.keplerfs.PartUploadInfo;
 import io.keplerfs.PartUploadPage;
 import io.keplerfs.PreconditionFailedException;
-import io.keplerfs.Waiting;
 import io.keplerfs.inner.InnerBucket;
 import io.keplerfs.inner.OutboxNote;
 import java.lang.System.Logger.Level;
@@ -37,16 +36,17 @@ record OutboxCleanup(OutboxTable table, String mark, KeplerCluster cluster, Dura
 
     /** What fails stays for the next run. */
     void run(BooleanSupplier stop) {
+        RunDate date = new RunDate();
         try {
             for (BucketInfo listed : cluster.buckets()) {
-                clean(cluster.bucket(listed.name()), stop);
+                clean(cluster.bucket(listed.name()), date, stop);
             }
         } catch (KeplerException | RuntimeException failure) {
             report(failure, stop);
         }
     }
 
-    private void clean(Bucket bucket, BooleanSupplier stop) {
+    private void clean(Bucket bucket, RunDate date, BooleanSupplier stop) {
         Optional<ListOptions> next = Optional.of(ListOptions.prefix(""));
         int named = 0;
         try {
@@ -55,7 +55,7 @@ record OutboxCleanup(OutboxTable table, String mark, KeplerCluster cluster, Dura
                 for (PartUploadInfo upload : page.uploads()) {
                     Optional<String> owner = OutboxNote.tableOf(upload).filter(any -> !stop.getAsBoolean());
                     if (owner.equals(Optional.of(mark))) {
-                        abortIfRolledBack(bucket, upload, stop);
+                        abortIfRolledBack(bucket, upload, date.get(bucket), stop);
                     } else if (owner.isPresent() && named < MOST_NAMED && nameIfLeftOver(bucket, upload)) {
                         named++;
                     }
@@ -69,9 +69,10 @@ record OutboxCleanup(OutboxTable table, String mark, KeplerCluster cluster, Dura
         }
     }
 
-    private void abortIfRolledBack(Bucket bucket, PartUploadInfo upload, BooleanSupplier stop) throws KeplerException {
+    private void abortIfRolledBack(Bucket bucket, PartUploadInfo upload, Instant now, BooleanSupplier stop)
+            throws KeplerException {
         try {
-            if (upload.begunAt().plus(minimumAge).isBefore(dateOf(bucket))
+            if (upload.begunAt().plus(minimumAge).isBefore(now)
                     && !table.hasRowOnceUnlocked(bucket.name(), upload.key(), upload.id())) {
                 bucket.partUploads().get(upload.key(), upload.id()).abort();
             }
@@ -102,10 +103,16 @@ record OutboxCleanup(OutboxTable table, String mark, KeplerCluster cluster, Dura
         return text.replaceAll("\\R|\\p{Cc}", " ");
     }
 
-    /** One wrong clock must not make an upload old. */
-    private static Instant dateOf(Bucket bucket) throws KeplerException {
-        Optional<InnerBucket> inner = InnerBucket.of(bucket);
-        return inner.isPresent() ? Waiting.forResult(inner.get().agreedDateAsync()) : Instant.now();
+    /** The date of one run, which the first own upload asks for. One wrong clock must not make an upload old. */
+    private static final class RunDate {
+        private Optional<Instant> agreed = Optional.empty();
+
+        Instant get(Bucket bucket) throws KeplerException {
+            if (agreed.isEmpty()) {
+                agreed = Optional.of(InnerBucket.agreedDateOf(bucket));
+            }
+            return agreed.get();
+        }
     }
 
     private static void report(Exception failure, BooleanSupplier stop) {
