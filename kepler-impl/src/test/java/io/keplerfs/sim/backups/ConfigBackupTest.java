@@ -38,6 +38,7 @@ import io.keplerfs.backup.recovery.RecoveryMarks;
 import io.keplerfs.backup.restore.MirrorPromotion;
 import io.keplerfs.backup.restore.SiteCopy;
 import io.keplerfs.backup.site.Site;
+import io.keplerfs.backup.site.SiteKeys;
 import io.keplerfs.base.notes.FollowRule;
 import io.keplerfs.base.rules.ObjectOwnership;
 import io.keplerfs.base.rules.PublicAccessBlock;
@@ -706,6 +707,23 @@ class ConfigBackupTest {
             story.copy(story.fresh).restore(MirrorCopy.RestoreOptions.defaults(), any -> {});
 
             assertThat(story.fresh.bucket("photos").exists("a")).isFalse();
+        });
+    }
+
+    @Test
+    void aSecondRestoreUndoesNoDeleteIfTheBackupHasLostItsClaim() {
+        tell(27, story -> {
+            story.offsite.bucket("photos").delete(SiteKeys.CLAIM);
+            story.copy(story.fresh).restore(MirrorCopy.RestoreOptions.defaults(), any -> {});
+            Bucket photos = story.fresh.bucket("photos");
+            assertThat(photos.exists("a")).isTrue();
+            photos.delete("a");
+
+            story.copy(story.fresh).restore(MirrorCopy.RestoreOptions.defaults(), any -> {});
+            assertThat(photos.exists("a")).isFalse();
+
+            story.copy(story.fresh).restore(MirrorCopy.RestoreOptions.defaults().withKey("a"), any -> {});
+            assertThat(photos.exists("a")).isTrue();
         });
     }
 
