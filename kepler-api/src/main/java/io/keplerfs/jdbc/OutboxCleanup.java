@@ -109,7 +109,7 @@ record OutboxCleanup(OutboxTable table, String mark, KeplerCluster cluster, Dura
 
         Instant get(Bucket bucket) throws KeplerException {
             if (agreed.isEmpty()) {
-                agreed = Optional.of(InnerBucket.agreedDateOf(bucket));
+                agreed = Optional.of(InnerBucket.agreedDateOf(bucket).orElseGet(Instant::now));
             }
             return agreed.get();
         }
