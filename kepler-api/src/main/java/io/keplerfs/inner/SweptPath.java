@@ -23,7 +23,7 @@ public final class SweptPath implements AutoCloseable {
         /** Lets the query decide about these files, although it may never have returned their keys. Durable on return. */
         void addToLedger(Collection<String> keys) throws KeplerException;
 
-        /** A row that the query covers has been committed with this key. The ledger gets it within seconds. It does not block. */
+        /** A commit has taken this key from a row. The ledger gets it within seconds. It does not block. */
         void noteRow(String key);
 
         /** A download has not found this file. Returns whether it is back from the trash within the timeout. */

@@ -38,7 +38,7 @@ final class SweepSchedule {
     /** Links to removed files must not take all threads of a web server. Further downloads do not wait. */
     private static final int MOST_WAITING_DOWNLOADS = 16;
 
-    /** Limits the memory. The readings find the keys of further rows. */
+    /** Limits the memory. The readings have found the keys of most rows anyway. */
     private static final int MOST_NOTED_ROWS = 100_000;
 
     private static final int MOST_LOGGED_KEYS = 10;
@@ -99,7 +99,7 @@ final class SweepSchedule {
         requestReading();
     }
 
-    /** The next step adds the key to the ledger, so that an upload costs no second write. */
+    /** The next step adds the key to the ledger, so that a delete costs no write of its own. */
     void noteRow(String key) {
         if (notedRows.size() < MOST_NOTED_ROWS) {
             notedRows.add(key);
@@ -115,7 +115,7 @@ final class SweepSchedule {
             }
             keys.forEach(notedRows::remove);
         } catch (KeplerException | IllegalStateException failure) {
-            log.log(Level.DEBUG, "the ledger of " + settings.path() + " lacks the keys of new rows: " + failure);
+            log.log(Level.DEBUG, "the ledger of " + settings.path() + " lacks the keys of deleted rows: " + failure);
         }
     }
 

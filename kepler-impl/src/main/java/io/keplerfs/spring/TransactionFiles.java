@@ -12,7 +12,7 @@ import org.springframework.transaction.support.TransactionSynchronization;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 
 /**
- * Remembers the keys that one transaction has stored, written or given up, and tells their sweepers when it ends. Spring's report of that end may
+ * Remembers the keys that one transaction has stored, removed or given up, and tells their sweepers when it ends. Spring's report of that end may
  * be wrong, so nothing here deletes a file. The thread of the transaction owns it. Loading this class needs spring-tx.
  */
 final class TransactionFiles implements TransactionSynchronization {
@@ -59,8 +59,8 @@ final class TransactionFiles implements TransactionSynchronization {
         actions.add(erasure);
     }
 
-    /** The key is in a column that the query of the sweeper reads. After a rollback, it may still belong to a table that the query lacks. */
-    void hasWritten(SweptPath.Listener sweeper, String key) {
+    /** The key has left a column of attachments. Most rows are in the ledger already, so this costs the commit no write. */
+    void hasRemoved(SweptPath.Listener sweeper, String key) {
         actions.add(isCommit -> {
             if (isCommit) {
                 sweeper.noteRow(key);
@@ -86,7 +86,7 @@ final class TransactionFiles implements TransactionSynchronization {
     @Override
     public void afterCompletion(int status) {
         if (status != STATUS_UNKNOWN) {
-            actions.forEach(erasure -> erasure.accept(status == STATUS_COMMITTED));
+            actions.forEach(action -> action.accept(status == STATUS_COMMITTED));
         }
         stored.keySet().forEach(SweptPath.Listener::requestReading);
         if (status == STATUS_COMMITTED) {

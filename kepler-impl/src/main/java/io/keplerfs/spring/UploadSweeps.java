@@ -174,7 +174,7 @@ final class UploadSweeps implements SmartLifecycle, AutoCloseable {
                 throw properties.invalid(entry.property(), refused.getMessage());
             }
         });
-        attachments.get().units().forEach(unit -> unit.writes().accept(this::noteWritten));
+        attachments.get().units().forEach(unit -> unit.removals().accept(this::noteRemoved));
         sweepers = Collections.unmodifiableMap(found);
         started.complete(sweepers.values());
         report();
@@ -186,12 +186,12 @@ final class UploadSweeps implements SmartLifecycle, AutoCloseable {
     }
 
     /** Each entry reads all attachments of its bucket. A sweeper of the application's own may read none, so it learns nothing. */
-    private void noteWritten(String bucket, String key) {
+    private void noteRemoved(String bucket, String key) {
         if (TransactionFiles.isInTransaction()
                 && entries.values().stream().anyMatch(entry -> entry.path().covers(bucket, key))) {
             SweptPath.find(clusters.getObject(), bucket, key)
                     .ifPresent(sweeper -> TransactionFiles.current(KeplerTemplate::addToLedger)
-                            .hasWritten(sweeper, key));
+                            .hasRemoved(sweeper, key));
         }
     }
 

@@ -1,5 +1,6 @@
 package io.keplerfs.spring.mapping;
 
+import io.keplerfs.spring.mapping.KeyReader.Route;
 import java.lang.reflect.AnnotatedElement;
 import java.lang.reflect.Member;
 import java.lang.reflect.Type;
@@ -9,7 +10,6 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Function;
@@ -67,35 +67,27 @@ final class HibernateColumns {
      *
      * @param tables replace the table of a column, if there is a table for each class
      * @param isPacked whether an embeddable on the way is one column, such as JSON
-     * @param values leads from an entity to what it has in memory at this place
+     * @param route leads to what an entity has in memory at this place
      */
-    private record Place(
-            List<Step> steps,
-            Optional<List<String>> tables,
-            boolean isPacked,
-            boolean isInCollection,
-            Function<Object, Stream<?>> values) {
+    private record Place(List<Step> steps, Optional<List<String>> tables, boolean isPacked, Route route) {
         Place at(Step step) {
             return new Place(
-                    Stream.concat(steps.stream(), Stream.of(step)).toList(), tables, isPacked, isInCollection, values);
+                    Stream.concat(steps.stream(), Stream.of(step)).toList(),
+                    tables,
+                    isPacked,
+                    steps.isEmpty() ? route.heldBy(step.attribute()) : route);
         }
 
-        Place inCollection() {
-            return new Place(steps, Optional.empty(), isPacked, /* isInCollection= */ true, values);
+        Place inCollection(String role) {
+            return new Place(steps, Optional.empty(), isPacked, route.heldBy(role));
         }
 
         Place in(EmbeddableMappingType embeddable) {
-            return new Place(
-                    steps, tables, isPacked || embeddable.getAggregateMapping() != null, isInCollection, values);
+            return new Place(steps, tables, isPacked || embeddable.getAggregateMapping() != null, route);
         }
 
         Place through(Function<Object, Stream<?>> next) {
-            return new Place(
-                    steps,
-                    tables,
-                    isPacked,
-                    isInCollection,
-                    entity -> values.apply(entity).<Object>flatMap(next).filter(Objects::nonNull));
+            return new Place(steps, tables, isPacked, route.through(next));
         }
     }
 
@@ -134,7 +126,7 @@ final class HibernateColumns {
         Optional<List<String>> tables = entity instanceof UnionSubclassEntityPersister union
                 ? Optional.of(union.isAbstract() ? List.of() : List.of(union.getTableName()))
                 : Optional.empty();
-        Place place = new Place(List.of(), tables, /* isPacked= */ false, /* isInCollection= */ false, Stream::of);
+        Place place = new Place(List.of(), tables, /* isPacked= */ false, Route.ENTITY);
         Class<?> type = entity.getMappedClass();
         readersOfEntity = readers.computeIfAbsent(type, first -> new ArrayList<>());
         if (entity.getIdentifierMapping() instanceof EmbeddableValuedModelPart id) {
@@ -155,7 +147,7 @@ final class HibernateColumns {
     }
 
     private void visitAttribute(AttributeMapping attribute, Class<?> owner, boolean withSubtypes, Place parent) {
-        Place place = parent.at(new Step(owner, attribute.getAttributeName())).through(row -> valueOf(attribute, row));
+        Place place = parent.through(row -> valueOf(attribute, row)).at(new Step(owner, attribute.getAttributeName()));
         List<Mark> own = marks.stream()
                 .filter(mark -> mark.attribute().equals(attribute.getAttributeName()))
                 .filter(mark ->
@@ -163,7 +155,7 @@ final class HibernateColumns {
                 .toList();
         reached.addAll(own);
         if (attribute instanceof PluralAttributeMapping collection) {
-            visitCollection(collection, own, place.inCollection());
+            visitCollection(collection, own, place.inCollection(collection.getCollectionDescriptor().getRole()));
         } else {
             own.forEach(mark -> add(mark, attribute, place));
             descend(attribute, place);
@@ -233,8 +225,7 @@ final class HibernateColumns {
         for (String table : place.tables().orElseGet(() -> List.of(column.getContainingTableExpression()))) {
             columns.add(new KeyColumn(mark, table, column.getSelectionExpression()));
         }
-        readersOfEntity.add(new KeyReader(
-                mark.folder().bucket(), place.steps().get(0).attribute(), place.isInCollection(), place.values()));
+        readersOfEntity.add(new KeyReader(mark.folder().bucket(), place.route()));
     }
 
     private static Optional<String> obstacleOf(BasicValuedModelPart column, Place place) {

@@ -34,7 +34,7 @@ final class HibernateUnit {
         return new MappedKeys(
                 databaseOf(hibernate, first),
                 walk.in(hibernate.getMappingMetamodel()),
-                listener -> new WrittenKeys(walk.readers(), listener).listenTo(hibernate));
+                listener -> new RemovedKeys(walk.readers(), listener).listenTo(hibernate));
     }
 
     /** Only Hibernate 7 has the two mappers. */

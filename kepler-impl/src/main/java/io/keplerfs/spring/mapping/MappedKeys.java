@@ -14,9 +14,9 @@ import org.springframework.util.ClassUtils;
 /**
  * Where one persistence unit keeps keys of files. Loading this class needs the API of JPA, and no Hibernate.
  *
- * @param writes takes a listener, which gets the bucket and the key whenever the unit writes to one of the columns
+ * @param removals takes a listener, which gets the bucket and the key whenever the unit removes a key from one of the columns
  */
-public record MappedKeys(DataSource database, List<KeyColumn> columns, Consumer<BiConsumer<String, String>> writes) {
+public record MappedKeys(DataSource database, List<KeyColumn> columns, Consumer<BiConsumer<String, String>> removals) {
     /**
      * Returns nothing if no class of the unit has a mark. It borrows no connection.
      *

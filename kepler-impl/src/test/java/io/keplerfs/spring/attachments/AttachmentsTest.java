@@ -152,9 +152,26 @@ class AttachmentsTest {
                     String ofForgottenTable = store.get();
                     Album kept = new Album(store.get());
                     transaction.executeWithoutResult(status -> entities.persist(kept));
+                    String ofHiddenRow = store.get();
 
                     transaction.executeWithoutResult(status -> {
-                        entities.persist(new Album(ofForgottenTable));
+                        Album hidden = new Album(ofHiddenRow);
+                        entities.persist(hidden);
+                        entities.flush();
+                        hidden.caption = "changed";
+                        entities.flush();
+                        hidden.pages.add(new Page(hidden.cover));
+                        hidden.cover = "";
+                        entities.flush();
+                        // To the query, this looks like a row of another tenant.
+                        entities.createQuery("DELETE FROM Album WHERE id = " + hidden.id)
+                                .executeUpdate();
+                    });
+                    transaction.executeWithoutResult(status -> {
+                        Album undone = new Album(ofForgottenTable);
+                        entities.persist(undone);
+                        entities.flush();
+                        entities.remove(undone);
                         entities.flush();
                         status.setRollbackOnly();
                     });
@@ -168,16 +185,19 @@ class AttachmentsTest {
                         entities.flush();
                         brief.scans.put(store.get(), store.get());
                         entities.flush();
-                        entities.createQuery("DELETE FROM Album WHERE id = " + brief.id)
-                                .executeUpdate();
+                        brief.pages.set(0, new Page(store.get()));
+                        entities.flush();
+                        brief.scans = new HashMap<>(Map.of(store.get(), store.get()));
+                        entities.flush();
+                        entities.remove(brief);
                     });
 
                     UploadSweeper sweeper = context.getBean(UploadSweeper.class);
                     await().atMost(Duration.ofSeconds(20)).untilAsserted(() -> {
-                        assertThat(sweeper.sweep().unclaimedKeys()).containsExactly(ofForgottenTable);
+                        assertThat(sweeper.sweep().unclaimedKeys()).containsExactlyInAnyOrder(ofForgottenTable, ofHiddenRow);
                         assertThat(files.list(""))
                                 .extracting(FileInfo::key)
-                                .containsExactlyInAnyOrder(kept.cover, ofForgottenTable);
+                                .containsExactlyInAnyOrder(kept.cover, ofForgottenTable, ofHiddenRow);
                     });
                 });
     }

@@ -1,0 +1,119 @@
+package io.keplerfs.spring.mapping;
+
+import static java.util.stream.Collectors.toSet;
+
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.function.BiConsumer;
+import java.util.function.Function;
+import java.util.stream.Stream;
+import org.hibernate.collection.spi.PersistentCollection;
+import org.hibernate.engine.spi.SessionFactoryImplementor;
+import org.hibernate.event.service.spi.EventListenerRegistrationException;
+import org.hibernate.event.service.spi.EventListenerRegistry;
+import org.hibernate.event.spi.AbstractCollectionEvent;
+import org.hibernate.event.spi.EventType;
+import org.hibernate.event.spi.PostDeleteEvent;
+import org.hibernate.event.spi.PostDeleteEventListener;
+import org.hibernate.event.spi.PostUpdateEvent;
+import org.hibernate.event.spi.PostUpdateEventListener;
+import org.hibernate.event.spi.PreCollectionRemoveEvent;
+import org.hibernate.event.spi.PreCollectionRemoveEventListener;
+import org.hibernate.event.spi.PreCollectionUpdateEvent;
+import org.hibernate.event.spi.PreCollectionUpdateEventListener;
+import org.hibernate.persister.entity.EntityPersister;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Reports the keys that Hibernate removes from the columns of attachments, on the thread of their transaction. A key that it only writes
+ * is not reported, because the query of the sweeper may not see that row, which would then count as deleted. Thread-safe.
+ *
+ * @param readers by the class of the entity
+ * @param listener gets a bucket and a key
+ */
+record RemovedKeys(Map<Class<?>, List<KeyReader>> readers, BiConsumer<String, String> listener)
+        implements PostDeleteEventListener,
+                PostUpdateEventListener,
+                PreCollectionRemoveEventListener,
+                PreCollectionUpdateEventListener {
+    private static final Logger log = LoggerFactory.getLogger(RemovedKeys.class);
+
+    void listenTo(SessionFactoryImplementor hibernate) {
+        EventListenerRegistry events = hibernate.getEventEngine().getListenerRegistry();
+        try {
+            events.getEventListenerGroup(EventType.POST_DELETE).appendListener(this);
+            events.getEventListenerGroup(EventType.POST_UPDATE).appendListener(this);
+            events.getEventListenerGroup(EventType.PRE_COLLECTION_REMOVE).appendListener(this);
+            events.getEventListenerGroup(EventType.PRE_COLLECTION_UPDATE).appendListener(this);
+        } catch (EventListenerRegistrationException taken) {
+            log.warn("another context has used this persistence unit, so files of brief rows may stay as unclaimed");
+        }
+    }
+
+    @Override
+    public void onPostDelete(PostDeleteEvent event) {
+        Object entity = event.getEntity();
+        report(entity, /* stays= */ false, route -> route.fromEntity().apply(entity));
+    }
+
+    @Override
+    public void onPostUpdate(PostUpdateEvent event) {
+        Object[] before = event.getOldState();
+        if (before != null) {
+            report(event.getEntity(), /* stays= */ true, route -> {
+                int at = List.of(event.getPersister().getPropertyNames()).indexOf(route.holder());
+                return at < 0 ? Stream.empty() : Stream.ofNullable(before[at]).flatMap(route.fromHolder());
+            });
+        }
+    }
+
+    @Override
+    public void onPreRemoveCollection(PreCollectionRemoveEvent event) {
+        reportFormerElements(event);
+    }
+
+    @Override
+    public void onPreUpdateCollection(PreCollectionUpdateEvent event) {
+        reportFormerElements(event);
+    }
+
+    @Override
+    public boolean requiresPostCommitHandling(EntityPersister persister) {
+        return false;
+    }
+
+    private void reportFormerElements(AbstractCollectionEvent event) {
+        PersistentCollection<?> collection = event.getCollection();
+        if (collection != null && collection.wasInitialized()) {
+            report(event.getAffectedOwnerOrNull(), /* stays= */ true, route -> Stream.ofNullable(collection.getStoredSnapshot())
+                    .filter(any -> route.holder().equals(collection.getRole()))
+                    .flatMap(route.fromHolder()));
+        }
+    }
+
+    /**
+     * A getter of the application may throw. That must not fail the write, and at worst leaves a file unclaimed.
+     *
+     * @param stays whether the entity still needs the keys that it has now
+     */
+    private void report(@Nullable Object entity, boolean stays, Function<KeyReader.Route, Stream<?>> former) {
+        List<KeyReader> own = entity == null ? List.of() : readers.getOrDefault(entity.getClass(), List.of());
+        if (entity == null || own.isEmpty()) {
+            return;
+        }
+        try {
+            Set<Object> kept = own.stream()
+                    .filter(any -> stays)
+                    .<Object>flatMap(reader -> reader.route().fromEntity().apply(entity))
+                    .collect(toSet());
+            own.forEach(reader -> former.apply(reader.route())
+                    .filter(key -> !kept.contains(key))
+                    .forEach(key -> listener.accept(reader.bucket(), (String) key)));
+        } catch (RuntimeException | LinkageError unreadable) {
+            log.debug("cannot read the keys of {}", entity.getClass().getName(), unreadable);
+        }
+    }
+}
