@@ -79,9 +79,13 @@ record DeclaredExpiry(String application, List<ExpiryRule> rules) {
         return setIn(settings).stream().filter(set -> !isCovered(set, rules)).toList();
     }
 
-    /** A rule that somebody has changed since is no longer the application's. */
+    /** A rule that somebody has changed since is no longer the application's. A former rule that somebody has set again is. */
     private List<ExpiryRule> setIn(BucketSettings settings) {
-        return notedIn(settings).stream().filter(settings.expiry()::contains).toList();
+        List<ExpiryRule> noted = notedIn(settings);
+        Set<String> former = formerIn(settings);
+        return settings.expiry().stream()
+                .filter(rule -> noted.contains(rule) || former.contains(hashOf(rule)))
+                .toList();
     }
 
     /** The rules that the last start of the application has set. */

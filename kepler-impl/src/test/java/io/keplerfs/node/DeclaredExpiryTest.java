@@ -101,6 +101,7 @@ class DeclaredExpiryTest {
         assertThat(shop(SHORT).withheldIn(wanted)).isEmpty();
         assertThat(started.expiry()).containsExactly(SHORT);
         assertThat(shop().applyTo(started).expiry()).isEmpty();
+        assertThat(shop().applyTo(wanted).expiry()).isEmpty();
     }
 
     @Test
