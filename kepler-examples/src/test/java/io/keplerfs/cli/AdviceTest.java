@@ -384,10 +384,11 @@ class AdviceTest {
         String renewed = "b".repeat(40);
         startWithFile(1, options -> options.initialKey("advised", "a".repeat(40)));
         nodes.stop("node-a");
-        nodes.start(1, options -> options.initialKey("advised", renewed));
+        nodes.start("node-a", options -> options.initialKey("advised", renewed));
 
         follow("access remove advised", this::logged);
         follow(terminal().withInput(renewed + "\n"), "access import advised", this::logged, Map.of());
+        nodes.awaitHealthy();
         nodes.stop("node-a");
         nodes.start(1, options -> options.initialKey("advised", renewed));
 

@@ -370,10 +370,10 @@ public final class Provisioning implements AutoCloseable {
             return;
         }
         String advice = ("access key %1$s has another secret than INITIAL_KEY_SECRET (initialKey), and keeps it. "
-                        + "To replace that secret, run 'kepler access remove %1$s', and give the new one to: "
-                        + "kepler access import %1$s --read '*' --write '*' --create '*'. "
                         + "If the secret of the key is the right one, put it into INITIAL_KEY_SECRET or remove "
-                        + "INITIAL_KEY_ID and INITIAL_KEY_SECRET, and restart")
+                        + "INITIAL_KEY_ID and INITIAL_KEY_SECRET, and restart. "
+                        + "To replace that secret, run 'kepler access remove %1$s', and give the new one to: "
+                        + "kepler access import %1$s --read '*' --write '*' --create '*'")
                 .formatted(id);
         if (other.key().disabled()) {
             log.warn("{}", advice);
