@@ -286,10 +286,12 @@ public final class MirrorDelivery implements Delivery {
                 memo);
     }
 
+    /** A key that cannot be read gets its look later. */
     private boolean mayBeDeleted(String key) {
         try {
             return !source.exists(key);
         } catch (KeplerException unknown) {
+            unanswered().add(key, guard.mark().step());
             return true;
         }
     }

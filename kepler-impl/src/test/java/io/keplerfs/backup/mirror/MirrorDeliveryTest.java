@@ -9,15 +9,23 @@ import static io.keplerfs.backup.mirror.TwoSites.put;
 import static io.keplerfs.backup.mirror.TwoSites.text;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.mockito.AdditionalAnswers.delegatesTo;
+import static org.mockito.ArgumentMatchers.any;
+import static org.mockito.ArgumentMatchers.eq;
+import static org.mockito.Mockito.doReturn;
+import static org.mockito.Mockito.doThrow;
+import static org.mockito.Mockito.mock;
 
 import io.keplerfs.Bucket;
 import io.keplerfs.BucketSettings;
 import io.keplerfs.Change;
+import io.keplerfs.ChangePage;
 import io.keplerfs.CorruptFileException;
 import io.keplerfs.DeleteOptions;
 import io.keplerfs.FileInfo;
 import io.keplerfs.FileVersion;
 import io.keplerfs.InMemoryNetwork;
+import io.keplerfs.KeplerCluster;
 import io.keplerfs.KeplerException;
 import io.keplerfs.KeplerNode;
 import io.keplerfs.KeplerOptions;
@@ -44,6 +52,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -88,6 +97,39 @@ class MirrorDeliveryTest {
         assertThatThrownBy(() -> deliver(mirror, "deleted")).hasMessage("paused");
 
         assertThat(copiesWithoutIndex()).containsExactly(".kepler/claim", "deleted");
+    }
+
+    @Test
+    void aMirrorWithoutDeletesKeepsAKeyInDoubtUntilItCanReadIt() throws IOException {
+        Bucket source = mock(Bucket.class, delegatesTo(two.source));
+        KeplerCluster cluster = mock(KeplerCluster.class, delegatesTo(two.cluster));
+        doReturn(source).when(cluster).bucket(two.source.name());
+        Site site = mock(Site.class, delegatesTo(two.site));
+        doThrow(new IOException("no answer")).when(site).putNew(eq("late"), any(), any(), any());
+        MirrorDelivery mirror = new MirrorDelivery(
+                cluster,
+                two.cluster.bucketInfo(two.source.name()),
+                MirrorOptions.defaults().withDeletes(false),
+                site,
+                two.link(),
+                new SourceNode(1, () -> 0, two.wrappingKeys));
+        mirror.begin(new ManualPosition());
+        put(two.source, "late", "x");
+        assertThatThrownBy(() -> deliver(mirror, "late")).isInstanceOf(IOException.class);
+        Supplier<List<Change>> dueInAnHour = () -> {
+            two.nanos.addAndGet(Duration.ofHours(1).toNanos());
+            return mirror.select(new ChangePage(List.of(), "", false, Optional.empty()), "")
+                    .changes();
+        };
+
+        doThrow(new UnavailableException("outage")).when(source).exists("late");
+        for (int look = 0; look < 10; look++) {
+            assertThat(dueInAnHour.get()).isEmpty();
+        }
+        doReturn(true).when(source).exists("late");
+        assertThat(dueInAnHour.get()).extracting(Change::key).containsExactly("late");
+        doReturn(false).when(source).exists("late");
+        assertThat(dueInAnHour.get()).isEmpty();
     }
 
     @Test
