@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.keplerfs.BucketSettings.Versioning;
 import io.keplerfs.FileInfo;
 import io.keplerfs.PutOptions;
+import io.keplerfs.base.wire.FormatLevel;
 import io.keplerfs.cluster.rpc.MessageKind;
 import io.keplerfs.sim.SimNetwork.Courier;
 import io.keplerfs.values.VersionId;
@@ -101,6 +102,24 @@ class VersionedAnswerTest {
         assertThat(bucket.ids("a")).doesNotContain(first);
 
         assertThat(repeat(first).versioned()).isFalse();
+    }
+
+    @ParameterizedTest
+    @CsvSource({"SUSPENDED,ON,1", "SUSPENDED,ON,10", "ON,SUSPENDED,1", "ON,SUSPENDED,10", "ON,ON,10"})
+    void withoutALedgerTheVersionsTellWhatTheFirstAttemptHasStored(Versioning before, Versioning after, int laterPuts) {
+        VirtualCluster old = new VirtualCluster(3, FormatLevel.SIX);
+        VersionedBucket files = new VersionedBucket(old);
+        files.set(Versioning.ON);
+        files.set(before);
+        VersionId first = files.put("a", CONTENT, PutOptions.defaults()).version();
+        files.putHeavy("a", 0, laterPuts);
+        files.set(after);
+
+        FileInfo answer = old.await(
+                files.at(2).putAsync("a", CONTENT, PutOptions.defaults().retryOf(first)));
+
+        assertThat(answer.versioned()).isEqualTo(before == Versioning.ON);
+        assertThat(files.ids("a").contains(first)).isEqualTo(answer.versioned());
     }
 
     private FileInfo repeat(VersionId first) {

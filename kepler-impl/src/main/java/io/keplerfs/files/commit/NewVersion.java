@@ -1,5 +1,7 @@
 package io.keplerfs.files.commit;
 
+import static java.util.concurrent.CompletableFuture.completedFuture;
+
 import io.keplerfs.BucketSettings.Versioning;
 import io.keplerfs.KeplerException;
 import io.keplerfs.base.async.Loop;
@@ -219,18 +221,26 @@ final class NewVersion implements HistoryEdit {
     }
 
     /**
-     * Without a ledger, the last attempt tells the outcome, and the versions or the bucket do if there was none.
+     * Without a ledger, the last attempt tells the outcome, and the versions do if there was none. The settings of the bucket may have
+     * changed since the write, so they tell nothing.
      *
      * @param triedElsewhere whether another node may have made the attempt that happened, without telling what it found
      */
-    CommitOutcome.Committed committed(ChangeResult.Done done, boolean triedElsewhere) {
+    CompletableFuture<CommitOutcome> committed(ChangeResult.Done done, boolean triedElsewhere) {
         Optional<FileOutcome> found =
                 done.value().hasLedger() ? FileOutcome.in(done, id) : outcome.filter(last -> !triedElsewhere);
-        boolean versioned = found.map(FileOutcome::versioned)
-                .or(() -> History.of(done.value()).find(id).map(StoredVersion::versioned))
-                .orElseGet(this::isOn);
-        return new CommitOutcome.Committed(
-                done, versioned, isDelete() ? existed(done, triedElsewhere) : Optional.empty());
+        Optional<Boolean> existed = isDelete() ? existed(done, triedElsewhere) : Optional.empty();
+        return found.map(known -> completedFuture(known.versioned()))
+                .orElseGet(() -> isKeptIn(done.value()))
+                .thenApply(versioned -> new CommitOutcome.Committed(done, versioned, existed));
+    }
+
+    /** The write has happened, so a page that cannot be read does not fail it. Its answer then promises nothing. */
+    private CompletableFuture<Boolean> isKeptIn(RegisterValue value) {
+        return writer.reader
+                .findAmongKept(key, History.of(value), id)
+                .handle((version, unread) -> version != null
+                        && version.filter(StoredVersion::versioned).isPresent());
     }
 
     private Optional<Boolean> existed(ChangeResult.Done done, boolean triedElsewhere) {
@@ -247,11 +257,12 @@ final class NewVersion implements HistoryEdit {
                 .or(() -> Optional.of(true).filter(file -> hasEtag()));
     }
 
-    /** Whether {@link #committed} only guesses that a put was stored as a version that stays. */
+    /** Whether {@link #committed} may have missed that a put was stored as a version, because that was removed since. */
     boolean isGuess(CommitOutcome.Committed committed) {
         RegisterValue value = committed.done().value();
         return !isDelete()
-                && committed.versioned()
+                && isOn()
+                && !committed.versioned()
                 && !value.hasLedger()
                 && History.of(value).find(id).isEmpty();
     }
