@@ -118,7 +118,7 @@ record EmbeddedPartUpload(PartUploadName name, FileServices services, AsyncCalls
         Demand demand = Demand.of(Demand.Kind.STREAM, options)
                 .named("", name.bucket(), name.key() + ", upload " + name.id())
                 .saving(Demand.Saves.NOTHING);
-        return calls.put(demand, content, call -> {
+        return calls.put(demand, Optional.empty(), content, call -> {
             check(options);
             UploadSource source =
                     new UploadSource(content, options, call, services.put.node().workers());

@@ -2,6 +2,7 @@ package io.keplerfs.files.context;
 
 import io.keplerfs.InvalidRequestException;
 import io.keplerfs.KeplerException;
+import io.keplerfs.NotFoundException;
 import io.keplerfs.base.async.ClientRequest;
 import io.keplerfs.base.async.Futures;
 import io.keplerfs.base.async.Loop;
@@ -127,7 +128,7 @@ public record AsyncCalls(
 
     /** Starts a write once its id is known: the chosen one, or a new one. A caller that does not get its result learns the id. */
     public <T> CompletableFuture<T> write(Demand demand, Optional<VersionId> chosen, Write<T> write) {
-        return unlessRefused(demand, call -> track(call.newWrite(), call, asWrite(withId(chosen, write))));
+        return unlessRefused(demand, call -> track(call.newWrite(), call, asWrite(chosen, withId(chosen, write))));
     }
 
     /** Writes even while this node is overloaded or {@linkplain ApplicationCalls#refuseWhile refuses calls}. */
@@ -145,10 +146,10 @@ public record AsyncCalls(
     }
 
     /** Starts a put, which takes its turns and begins its commit itself. That of an interrupted thread never starts. */
-    public <T> CompletableFuture<T> put(Demand demand, PutContent content, Stages<T> put) {
+    public <T> CompletableFuture<T> put(Demand demand, Optional<VersionId> chosen, PutContent content, Stages<T> put) {
         boolean isInterrupted = content.caller() != null && Interrupts.mustStop();
         return unlessRefused(
-                demand, call -> isInterrupted ? call.newWrite() : track(call.newWrite(), call, asWrite(put)));
+                demand, call -> isInterrupted ? call.newWrite() : track(call.newWrite(), call, asWrite(chosen, put)));
     }
 
     private <T> CompletableFuture<T> track(CompletableFuture<T> result, CallContext call, Stages<T> work) {
@@ -160,14 +161,18 @@ public record AsyncCalls(
         return startup == null ? gated : startup.read(gated);
     }
 
-    private <T> Stages<T> asWrite(Stages<T> work) {
+    private <T> Stages<T> asWrite(Optional<VersionId> chosen, Stages<T> work) {
         Stages<T> gated = gate == null ? work : gate.write(work);
         Stages<T> whole = startup == null ? gated : startup.write(gated);
         return call -> {
             CompletableFuture<T> outcome = whole.start(call);
             outcome.whenComplete(
                     (value, failure) -> call.idWithOutcome().ifPresent(id -> registers.ended(id, failure)));
-            return outcome;
+            return chosen.isEmpty()
+                    ? outcome
+                    : outcome.exceptionallyCompose(Futures.recover(
+                            NotFoundException.class,
+                            missing -> MissingBucket.answer(registers, call, chosen.get(), missing)));
         };
     }
 

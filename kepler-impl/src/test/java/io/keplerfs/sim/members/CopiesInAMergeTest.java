@@ -3,8 +3,13 @@ package io.keplerfs.sim.members;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.keplerfs.Bucket;
+import io.keplerfs.BucketSettings;
+import io.keplerfs.DeleteOptions;
 import io.keplerfs.Durability;
+import io.keplerfs.GetOptions;
 import io.keplerfs.IndeterminateException;
+import io.keplerfs.NotFoundException;
 import io.keplerfs.PutOptions;
 import io.keplerfs.base.async.ClientRequest;
 import io.keplerfs.base.async.Patience;
@@ -35,6 +40,10 @@ class CopiesInAMergeTest {
     private final WholeNode small = apart.clusters.get(1).get(0);
 
     private CompletableFuture<?> send(WholeNode node, VersionId id, Durability durability) {
+        return send(node, World.BUCKET, id, durability);
+    }
+
+    private CompletableFuture<?> send(WholeNode node, String bucket, VersionId id, Durability durability) {
         Patience client = new Patience() {
             @Override
             public boolean isOver() {
@@ -47,7 +56,7 @@ class CopiesInAMergeTest {
             }
         };
         PutOptions options = PutOptions.defaults().withVersion(id).withDurability(durability);
-        return client.bind(node.cluster()).bucket(World.BUCKET).putAsync(KEY, "first".getBytes(UTF_8), options);
+        return client.bind(node.cluster()).bucket(bucket).putAsync(KEY, "first".getBytes(UTF_8), options);
     }
 
     private VersionId runAndReplace(Duration ahead) {
@@ -98,6 +107,39 @@ class CopiesInAMergeTest {
 
         assertThat(absent.mergedMillis()).isZero();
         assertIsUnknown(send(absent, id, Durability.QUORUM));
+    }
+
+    @Test
+    void aBucketThatHasYetToArriveIsNotCalledMissingToARequestFromBefore() {
+        apart.put(large.get(0), "other", "of the large cluster");
+        apart.await(small.cluster().createBucketAsync("brought", BucketSettings.DEFAULTS));
+        VersionId id = VersionId.notBefore(small.clusterMillis(), 1);
+        apart.await(send(small, "brought", id, Durability.QUORUM));
+        WholeNode absent = large.get(2);
+        apart.meet();
+        apart.world.network().cut(small.id(), absent.id());
+        mergeWithoutTheFile();
+        assertThat(absent.mergedMillis()).isZero();
+
+        for (WholeNode node : large) {
+            Bucket bucket = node.cluster().bucket("brought");
+            assertIsUnknown(send(node, "brought", id, Durability.QUORUM));
+            assertIsUnknown(send(node, "brought", id, Durability.FAST));
+            assertIsUnknown(
+                    bucket.putAsync(KEY, new byte[1], PutOptions.defaults().retryOf(id)));
+            assertIsUnknown(bucket.deleteAsync(KEY, DeleteOptions.defaults().retryOf(id)));
+            VersionId later = VersionId.notBefore(node.clusterMillis(), 2);
+            apart.pass(Duration.ofSeconds(2));
+            assertThat(apart.world.failureOf(send(node, "brought", later, Durability.QUORUM)))
+                    .containsInstanceOf(NotFoundException.class);
+        }
+
+        apart.world.network().heal();
+        small.start();
+        apart.awaitOne(apart.nodes);
+        assertThat(apart.await(absent.cluster().bucket("brought").headAsync(KEY, GetOptions.defaults()))
+                        .version())
+                .isEqualTo(id);
     }
 
     @Test
