@@ -260,6 +260,23 @@ class RepeatedFastWritesTest {
         assertEndsAs("B");
     }
 
+    /** Neither fast write has left its node, and only the second one names the first. */
+    @Test
+    void aWriteWhoseSuccessorWasReplacedTooDoesNotReturnThroughAnotherNode() {
+        holdUpQueue(1);
+        VersionId id = newId(Id.ON_TIME);
+        writeFast(1, id, false);
+        pass(30);
+        put(1, "B", FAST);
+        pass(30);
+        put(1, "C", PutOptions.defaults());
+        pass(30);
+
+        writeFast(2, id, false);
+
+        assertEndsAs("C");
+    }
+
     /** A write with a lagging id leaves the one before it pending, and a third can replace it during its delivery. */
     @Test
     void consecutiveWritesThroughOneNodeLeaveNoConflict() {

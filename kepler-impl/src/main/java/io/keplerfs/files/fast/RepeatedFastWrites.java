@@ -19,6 +19,7 @@ import io.keplerfs.spi.RegisterKey;
 import io.keplerfs.values.VersionId;
 import java.time.Duration;
 import java.util.Map;
+import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 
@@ -112,13 +113,18 @@ final class RepeatedFastWrites {
                 .thenApply(known -> withoutLedgers.choose(pending.key(), pending.id(), known, asNew, inDoubt));
     }
 
-    /** Enters a pending write into the ledger as done, because a later write through this node has replaced it. Never fails. */
+    /**
+     * Enters a pending write into the ledger as done, because a later write through this node has replaced it. That includes the writes
+     * that it has replaced itself, which rely on its delivery for their entries. Never fails.
+     */
     CompletableFuture<?> noteReplaced(PendingWriteRow pending, Duration timeout) {
         if (!registers.hasLedgers()) {
             return completedFuture(true);
         }
+        ChangeFunction keep = current -> new ChangeFunction.Keep();
+        DeliveryChange change = new DeliveryChange(RegisterValue.decode(pending.value()), OptionalLong.empty(), keep);
         return registers
-                .change(pending.key(), pending.id(), true, current -> new ChangeFunction.Keep(), false, timeout)
+                .change(pending.key(), pending.id(), true, change.asNew(keep), false, timeout)
                 .handle((noted, failure) -> true);
     }
 
