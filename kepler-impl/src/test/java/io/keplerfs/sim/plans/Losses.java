@@ -51,9 +51,6 @@ public final class Losses {
     /** When a replica of a chunk or a register was last damaged. */
     private final Map<Object, Long> damagedNanos = new HashMap<>();
 
-    /** A node has no view while it leaves its cluster. */
-    private final Map<WholeNode, View> lastViews = new HashMap<>();
-
     /** The membership in which the disk of a node was last lost or put back. */
     private final Map<WholeNode, Long> harmedMemberships = new HashMap<>();
 
@@ -164,12 +161,11 @@ public final class Losses {
     void excuseDamageBeyondRepair() {
         observeDrains();
         for (WholeNode node : run.owners()) {
-            node.lastOwnership().ifPresent(known -> lastViews.put(node, known.current()));
             run.storeOf(node)
                     .filter(TroubledStore::isDamaged)
                     .ifPresent(store -> rowsOf(node).stream()
                             .filter(row -> store.isDamaged(row.key()))
-                            .filter(row -> isSoleOwnerOfEndedCluster(node)
+                            .filter(row -> isSoleOwnerOfEndedCluster(node, row)
                                     || isOnlyOnRestoredNodes(node, row)
                                     || (isOnEvictedNode(node, row) && !isElsewhere(List.of(node), node, row)))
                             .forEach(row -> excuse(unreadable, nameOf(row.key()))));
@@ -188,9 +184,11 @@ public final class Losses {
         }
     }
 
-    private boolean isSoleOwnerOfEndedCluster(WholeNode node) {
-        View last = lastViews.get(node);
-        return last != null && last.owners().equals(List.of(node.id())) && run.invariants.hasEnded(last.clusterId());
+    /** The last view may have lasted only milliseconds, but the damaged row keeps its owner in the cluster that has ended. */
+    private static boolean isSoleOwnerOfEndedCluster(WholeNode node, RegisterRow row) {
+        return node.holdersOf(row.key())
+                .filter(holders -> holders.hasEnded() && holders.ownerSets().equals(List.of(List.of(node.id()))))
+                .isPresent();
     }
 
     private boolean isOnlyOnRestoredNodes(WholeNode member, RegisterRow row) {

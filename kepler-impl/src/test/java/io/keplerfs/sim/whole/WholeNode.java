@@ -7,6 +7,7 @@ import io.keplerfs.base.async.CompletionFailures;
 import io.keplerfs.base.async.Listeners;
 import io.keplerfs.base.encryption.WrappingKeys;
 import io.keplerfs.base.wire.FormatLevel;
+import io.keplerfs.cluster.register.RegisterHolders;
 import io.keplerfs.cluster.register.value.HybridClock;
 import io.keplerfs.cluster.repair.context.RetentionTimes;
 import io.keplerfs.cluster.repair.space.TombstoneSweep;
@@ -29,6 +30,7 @@ import io.keplerfs.spi.Keyring;
 import io.keplerfs.spi.MemberInfo;
 import io.keplerfs.spi.Membership;
 import io.keplerfs.spi.Reference;
+import io.keplerfs.spi.RegisterKey;
 import io.keplerfs.spi.Store;
 import io.keplerfs.spi.Transport;
 import io.keplerfs.values.MemberState;
@@ -489,6 +491,11 @@ public class WholeNode {
     /** The cluster that it has left last, while it runs. */
     public Optional<UUID> formerCluster() {
         return parts == null ? Optional.empty() : parts.views().former().latest();
+    }
+
+    /** Who may have a copy of a register, while it runs. It knows that also in a cluster that has ended. */
+    public Optional<RegisterHolders> holdersOf(RegisterKey key) {
+        return parts == null ? Optional.empty() : parts.views().holdersOf(key);
     }
 
     /** Whether it has moved, and the other cluster has yet to hear of that. */
