@@ -35,6 +35,14 @@ record FastWriteAncestors(Loop loop, SeenVersions seen) {
                                 .anyMatch(known -> known.id().equals(pending.id())));
     }
 
+    /** The ancestors that were written before the id was made. They precede the write even if it is a repetition. */
+    static List<RegisterValue.PastWrite> certain(RegisterValue written) {
+        long madeMillis = written.id().notBeforeMillis().orElse(0);
+        return written.ancestors().stream()
+                .filter(known -> HybridClock.upperBoundMillis(known.time()) <= madeMillis)
+                .toList();
+    }
+
     /** @param isRetry whether the write may have been done before */
     List<RegisterValue.PastWrite> of(Store.Snapshot tables, RegisterKey key, RegisterValue written, boolean isRetry) {
         // A proxy has repeated the request. Its writer knew nothing of the writes that have followed the first one.

@@ -30,6 +30,7 @@ import io.keplerfs.files.format.History;
 import io.keplerfs.files.format.HistoryFormat;
 import io.keplerfs.files.format.Manifest;
 import io.keplerfs.files.format.StoredVersion;
+import io.keplerfs.files.format.WriteTime;
 import io.keplerfs.files.lookup.CurrentVersionReader;
 import io.keplerfs.files.lookup.SeenVersions;
 import io.keplerfs.spi.PendingWriteRow;
@@ -290,8 +291,10 @@ public final class FastWrites {
                 }
                 List<RegisterValue.PastWrite> known =
                         new FastWriteAncestors(node.loop(), seen).of(tables, key, unrelated, isRetry);
-                RegisterValue value =
-                        new RegisterValue(version, ballot.time(), known, 0, write.tombstone(), write.payload());
+                RegisterValue value = new RegisterValue(
+                                version, ballot.time(), known, 0, write.tombstone(), write.payload())
+                        .fenced(Manifest.tokenOf(CurrentVersionReader.localValue(tables, key))
+                                .orElse(0));
                 removeOverwritten(tables, key, pending -> FastWriteAncestors.replacesAtOnce(value, pending));
                 if (!isRetry) {
                     repetitions.noteFirstAttempt(key, version);
@@ -638,7 +641,9 @@ public final class FastWrites {
                 new FileChange.Delivery(
                         written, isAtOnce(attempt), mayHideDelete(attempt), recentOverwrites, kept, attempt.former()));
         if (verdict instanceof FileRules.Replacement replacement) {
-            return replacement.write();
+            return isBroughtAlong(attempt)
+                    ? FormerClusterWrites.withPast(replacement.write(), written)
+                    : replacement.write();
         } else if (verdict == FileRules.Plain.CONFLICT_FIRST) {
             return ChangeFunction.Refuse.forNow("the current version must be kept as a conflict first");
         } else if (verdict == FileRules.Plain.JOINS_HISTORY) {
@@ -647,6 +652,13 @@ public final class FastWrites {
         return verdict == FileRules.Plain.UNCHANGED
                 ? new ChangeFunction.Keep()
                 : new ChangeFunction.Refuse("it cannot replace " + current);
+    }
+
+    /** Whether this is a fast write that was still pending when its cluster ended. */
+    private boolean isBroughtAlong(Attempt attempt) {
+        WriteTime taken = Manifest.writtenOf(attempt.value());
+        return attempt.former().isEmpty()
+                && (taken.isTakenOver() || target.formerClusterOf(taken).isPresent());
     }
 
     private boolean mayHideDelete(Attempt attempt) {

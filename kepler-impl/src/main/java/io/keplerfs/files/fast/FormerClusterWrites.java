@@ -2,6 +2,7 @@ package io.keplerfs.files.fast;
 
 import io.keplerfs.base.wire.WireReader;
 import io.keplerfs.base.wire.WireWriter;
+import io.keplerfs.cluster.register.value.ChangeFunction;
 import io.keplerfs.cluster.register.value.RegisterValue;
 import io.keplerfs.files.format.HistoryFormat;
 import io.keplerfs.files.format.Manifest;
@@ -40,6 +41,19 @@ final class FormerClusterWrites {
                 .filter(in -> written.time() <= in.int64())
                 .map(in -> OptionalLong.of(in.int64()))
                 .orElseGet(OptionalLong::empty);
+    }
+
+    /**
+     * Lets a fast write from a former cluster name the versions that it has replaced there, and keep their fencing token. They may arrive
+     * after it, and must not replace it then.
+     */
+    static ChangeFunction.Write withPast(ChangeFunction.Write write, RegisterValue pending) {
+        return new ChangeFunction.Write(
+                write.payload(),
+                write.tombstone(),
+                Manifest.tokenOf(pending).orElse(0),
+                FastWriteAncestors.certain(pending),
+                write.freshAt());
     }
 
     /** The same version as a fast write, because a version that it replaces may be kept as a conflict. */

@@ -141,8 +141,10 @@ final class RepeatedFastWrites {
     private static boolean precedes(RegisterValue version, RegisterValue write) {
         WriteTime written = Manifest.writtenOf(version);
         long marginMillis = write.descendsFrom(version.id()) ? 0 : LostDeletes.CLOCK_MARGIN_MILLIS;
-        return !written.isTakenOver()
-                && written.clusterMillis() + marginMillis
+        return written.isTakenOver()
+                ? FastWriteAncestors.certain(write).stream()
+                        .anyMatch(known -> known.id().equals(version.id()))
+                : written.clusterMillis() + marginMillis
                         <= write.id().notBeforeMillis().orElse(0);
     }
 
