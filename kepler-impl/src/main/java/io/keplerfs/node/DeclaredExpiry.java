@@ -79,13 +79,20 @@ record DeclaredExpiry(String application, List<ExpiryRule> rules) {
         return setIn(settings).stream().filter(set -> !isCovered(set, rules)).toList();
     }
 
-    /** A rule that somebody has changed since is no longer the application's. A former rule that somebody has set again is. */
+    /** A rule that somebody has changed since is no longer the application's. A former rule that an operator has set again is. */
     private List<ExpiryRule> setIn(BucketSettings settings) {
         List<ExpiryRule> noted = notedIn(settings);
         Set<String> former = formerIn(settings);
         return settings.expiry().stream()
-                .filter(rule -> noted.contains(rule) || former.contains(hashOf(rule)))
+                .filter(rule ->
+                        noted.contains(rule) || (former.contains(hashOf(rule)) && !isNotedByAny(rule, settings)))
                 .toList();
+    }
+
+    private static boolean isNotedByAny(ExpiryRule rule, BucketSettings settings) {
+        return settings.notes().entrySet().stream()
+                .anyMatch(note -> note.getKey().startsWith(ExpiryNote.OF_APPLICATION)
+                        && rulesIn(note.getValue()).contains(rule));
     }
 
     /** The rules that the last start of the application has set. */

@@ -105,6 +105,13 @@ class DeclaredExpiryTest {
     }
 
     @Test
+    void aRuleThatHasPassedToAnotherApplicationStays() {
+        BucketSettings passed = after(shop(SHORT), shop(), new DeclaredExpiry("job", List.of(SHORT)));
+
+        assertThat(shop().applyTo(passed).expiry()).containsExactly(SHORT);
+    }
+
+    @Test
     void aBackupKeepsTheFormerRules() {
         BucketSettings saved = RestorePlan.portable(after(shop(SHORT), shop()));
 
