@@ -155,7 +155,10 @@ final class HibernateColumns {
                 .toList();
         reached.addAll(own);
         if (attribute instanceof PluralAttributeMapping collection) {
-            visitCollection(collection, own, place.inCollection(collection.getCollectionDescriptor().getRole()));
+            visitCollection(
+                    collection,
+                    own,
+                    place.inCollection(collection.getCollectionDescriptor().getRole()));
         } else {
             own.forEach(mark -> add(mark, attribute, place));
             descend(attribute, place);

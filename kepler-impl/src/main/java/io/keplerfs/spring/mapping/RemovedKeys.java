@@ -56,22 +56,36 @@ record RemovedKeys(Map<Class<?>, List<KeyReader>> readers, BiConsumer<String, St
     @Override
     public void onPostDelete(PostDeleteEvent event) {
         Object entity = event.getEntity();
-        report(entity, /* stays= */ false, route -> route.fromEntity().apply(entity));
+        report(
+                entity,
+                /* stays= */ false,
+                route -> Stream.concat(
+                        route.fromEntity().apply(entity),
+                        keysIn(event.getDeletedState(), event.getPersister(), route)));
     }
 
     @Override
     public void onPostUpdate(PostUpdateEvent event) {
-        Object[] before = event.getOldState();
-        if (before != null) {
-            report(event.getEntity(), /* stays= */ true, route -> {
-                int at = List.of(event.getPersister().getPropertyNames()).indexOf(route.holder());
-                return at < 0 ? Stream.empty() : Stream.ofNullable(before[at]).flatMap(route.fromHolder());
-            });
-        }
+        report(event.getEntity(), /* stays= */ true, route -> keysIn(event.getOldState(), event.getPersister(), route));
     }
 
+    /** @param row the values of the attributes as the database had them, if Hibernate knows those */
+    private static Stream<?> keysIn(Object @Nullable [] row, EntityPersister entity, KeyReader.Route route) {
+        int at = List.of(entity.getPropertyNames()).indexOf(route.holder());
+        return row == null || at < 0
+                ? Stream.empty()
+                : Stream.ofNullable(row[at]).flatMap(route.fromHolder());
+    }
+
+    /** Hibernate deletes the elements of a lazy collection unread, so one with attachments is loaded first. */
     @Override
     public void onPreRemoveCollection(PreCollectionRemoveEvent event) {
+        PersistentCollection<?> collection = event.getCollection();
+        if (collection != null
+                && readersOf(event.getAffectedOwnerOrNull()).stream()
+                        .anyMatch(reader -> reader.route().holder().equals(collection.getRole()))) {
+            collection.forceInitialization();
+        }
         reportFormerElements(event);
     }
 
@@ -88,10 +102,17 @@ record RemovedKeys(Map<Class<?>, List<KeyReader>> readers, BiConsumer<String, St
     private void reportFormerElements(AbstractCollectionEvent event) {
         PersistentCollection<?> collection = event.getCollection();
         if (collection != null && collection.wasInitialized()) {
-            report(event.getAffectedOwnerOrNull(), /* stays= */ true, route -> Stream.ofNullable(collection.getStoredSnapshot())
-                    .filter(any -> route.holder().equals(collection.getRole()))
-                    .flatMap(route.fromHolder()));
+            report(
+                    event.getAffectedOwnerOrNull(),
+                    /* stays= */ true,
+                    route -> Stream.ofNullable(collection.getStoredSnapshot())
+                            .filter(any -> route.holder().equals(collection.getRole()))
+                            .flatMap(route.fromHolder()));
         }
+    }
+
+    private List<KeyReader> readersOf(@Nullable Object entity) {
+        return entity == null ? List.of() : readers.getOrDefault(entity.getClass(), List.of());
     }
 
     /**
@@ -100,7 +121,7 @@ record RemovedKeys(Map<Class<?>, List<KeyReader>> readers, BiConsumer<String, St
      * @param stays whether the entity still needs the keys that it has now
      */
     private void report(@Nullable Object entity, boolean stays, Function<KeyReader.Route, Stream<?>> former) {
-        List<KeyReader> own = entity == null ? List.of() : readers.getOrDefault(entity.getClass(), List.of());
+        List<KeyReader> own = readersOf(entity);
         if (entity == null || own.isEmpty()) {
             return;
         }

@@ -189,12 +189,22 @@ class AttachmentsTest {
                         entities.flush();
                         brief.scans = new HashMap<>(Map.of(store.get(), store.get()));
                         entities.flush();
+                        brief.cover = null;
                         entities.remove(brief);
+                    });
+                    transaction.executeWithoutResult(status -> {
+                        Album unread = new Album(store.get());
+                        unread.pages.add(new Page(store.get()));
+                        entities.persist(unread);
+                        entities.flush();
+                        entities.clear();
+                        entities.remove(entities.find(Album.class, unread.id));
                     });
 
                     UploadSweeper sweeper = context.getBean(UploadSweeper.class);
                     await().atMost(Duration.ofSeconds(20)).untilAsserted(() -> {
-                        assertThat(sweeper.sweep().unclaimedKeys()).containsExactlyInAnyOrder(ofForgottenTable, ofHiddenRow);
+                        assertThat(sweeper.sweep().unclaimedKeys())
+                                .containsExactlyInAnyOrder(ofForgottenTable, ofHiddenRow);
                         assertThat(files.list(""))
                                 .extracting(FileInfo::key)
                                 .containsExactlyInAnyOrder(kept.cover, ofForgottenTable, ofHiddenRow);
