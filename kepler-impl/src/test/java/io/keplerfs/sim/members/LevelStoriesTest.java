@@ -7,6 +7,7 @@ import io.keplerfs.PreconditionFailedException;
 import io.keplerfs.admin.ClusterAdmin;
 import io.keplerfs.base.wire.FormatLevel;
 import io.keplerfs.base.wire.WireWriter;
+import io.keplerfs.cluster.rpc.MessageKind;
 import io.keplerfs.cluster.view.View;
 import io.keplerfs.cluster.view.release.LevelStatus;
 import io.keplerfs.cluster.view.release.Release;
@@ -18,6 +19,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.BooleanSupplier;
 import java.util.function.Predicate;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -64,6 +66,23 @@ class LevelStoriesTest {
 
         story.assertLevel(FormatLevel.NEWEST);
         assertThat(story.apart.read(story.node(2), "old")).isEqualTo("kept");
+    }
+
+    @Test
+    void aLateMessageFromBeforeItsUpdateDoesNotLockANodeOut() {
+        Story story = new Story(OLD, 3);
+        story.apart.world.network().courier((from, to, kind) -> kind == MessageKind.VIEW_OFFER ? 60_000 : 0);
+        story.apart.pass(Duration.ofSeconds(3));
+        story.apart.world.network().courier((from, to, kind) -> 0);
+        story.restart(NEW, 0, 1, 2);
+        story.await(story.node(1).levels().finish());
+        BooleanSupplier isOneRefused = () -> story.apart.nodes.stream()
+                .anyMatch(node -> story.apart.nodes.stream()
+                        .anyMatch(other -> node.releases().refuses(other.id())));
+
+        story.apart.loop.runUntil(isOneRefused, Duration.ofMinutes(1));
+
+        assertThat(isOneRefused.getAsBoolean()).isFalse();
     }
 
     @Test
