@@ -410,7 +410,8 @@ public final class Invariants {
                 world.violation("the cluster does not become redundant: " + obstacle + "; "
                         + ClusterDescription.of(world.nodes));
             } else if (run.losses.any()) {
-                world.failureOf(run.operator.deleteMissingFiles(bucket -> !bucket.equals(World.BUCKET)))
+                world.failureOf(run.operator.deleteMissingFiles(
+                                bucket -> !bucket.equals(World.BUCKET), run.losses::isBucketForgotten))
                         .ifPresent(failure -> world.note("missing files stay", failure));
             }
             world.pass(Duration.ofSeconds(seconds));

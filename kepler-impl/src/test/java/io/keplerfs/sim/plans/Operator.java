@@ -18,6 +18,7 @@ import io.keplerfs.admin.ClusterViews;
 import io.keplerfs.admin.MissingFiles;
 import io.keplerfs.admin.UpgradeStatus;
 import io.keplerfs.admin.ViewStatus;
+import io.keplerfs.base.notes.ReservedNotes;
 import io.keplerfs.cluster.view.release.Release;
 import io.keplerfs.sim.whole.DiskContent;
 import io.keplerfs.sim.whole.OldFormats;
@@ -659,18 +660,25 @@ public final class Operator {
                 });
     }
 
-    /** Follows "Missing data" of the manual: deletes the files of these buckets that the cluster lists, and their listed versions and conflicts. */
-    CompletableFuture<?> deleteMissingFiles(Predicate<String> buckets) {
-        return world.call(world.someNode(), cluster -> deleteMissingFiles(cluster, buckets, ""));
+    /**
+     * Follows "Missing data" of the manual: deletes the files of these buckets that the cluster lists, and their listed versions and conflicts.
+     *
+     * @param mayBeLost the buckets that it creates again first. The loss of any other one must not be mended unseen
+     */
+    CompletableFuture<?> deleteMissingFiles(Predicate<String> buckets, Predicate<String> mayBeLost) {
+        return world.call(world.someNode(), cluster -> deleteMissingFiles(cluster, buckets, mayBeLost, ""));
     }
 
-    private CompletableFuture<?> deleteMissingFiles(KeplerCluster cluster, Predicate<String> buckets, String after) {
+    private CompletableFuture<?> deleteMissingFiles(
+            KeplerCluster cluster, Predicate<String> buckets, Predicate<String> mayBeLost, String after) {
         return cluster.admin().repair().missingFilesAsync(after, MISSING_PAGE).thenCompose(missing -> {
             Stream<CompletableFuture<?>> deletes = missing.files().stream()
                     .filter(file -> buckets.test(file.bucket()))
-                    .map(file -> delete(cluster.bucket(file.bucket()), file));
+                    .map(file -> mayBeLost.test(file.bucket()) && !file.bucket().equals(ReservedNotes.SYSTEM_BUCKET)
+                            ? cluster.createBucketAsync(file.bucket()).thenCompose(bucket -> delete(bucket, file))
+                            : delete(cluster.bucket(file.bucket()), file));
             Stream<CompletableFuture<?>> rest =
-                    missing.next().stream().map(next -> deleteMissingFiles(cluster, buckets, next));
+                    missing.next().stream().map(next -> deleteMissingFiles(cluster, buckets, mayBeLost, next));
             return CompletableFuture.allOf(Stream.concat(deletes, rest).toArray(CompletableFuture<?>[]::new));
         });
     }
