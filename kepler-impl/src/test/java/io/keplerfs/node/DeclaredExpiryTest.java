@@ -36,6 +36,8 @@ class DeclaredExpiryTest {
                 shop(SHORT).applyTo(new DeclaredExpiry("com.shop", List.of(SHORT)).applyTo(BucketSettings.DEFAULTS));
 
         assertThat(shop().applyTo(renamed).expiry()).isEmpty();
+        assertThat(shop().applyTo(shop().applyTo(renamed).withExpiry(SHORT)).expiry())
+                .isEmpty();
     }
 
     @Test
