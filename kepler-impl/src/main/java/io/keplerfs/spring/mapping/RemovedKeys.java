@@ -8,6 +8,7 @@ import java.util.Set;
 import java.util.function.BiConsumer;
 import java.util.function.Function;
 import java.util.stream.Stream;
+import org.hibernate.JDBCException;
 import org.hibernate.collection.spi.PersistentCollection;
 import org.hibernate.engine.spi.SessionFactoryImplementor;
 import org.hibernate.event.service.spi.EventListenerRegistrationException;
@@ -84,9 +85,20 @@ record RemovedKeys(Map<Class<?>, List<KeyReader>> readers, BiConsumer<String, St
         if (collection != null
                 && readersOf(event.getAffectedOwnerOrNull()).stream()
                         .anyMatch(reader -> reader.route().holder().equals(collection.getRole()))) {
-            collection.forceInitialization();
+            load(collection);
         }
         reportFormerElements(event);
+    }
+
+    /** An element that cannot be read must not prevent its delete. A failed statement may have ended the transaction. */
+    private static void load(PersistentCollection<?> collection) {
+        try {
+            collection.forceInitialization();
+        } catch (JDBCException failed) {
+            throw failed;
+        } catch (RuntimeException unreadable) {
+            log.debug("cannot read the keys of {}", collection.getRole(), unreadable);
+        }
     }
 
     @Override
@@ -131,7 +143,7 @@ record RemovedKeys(Map<Class<?>, List<KeyReader>> readers, BiConsumer<String, St
                     .<Object>flatMap(reader -> reader.route().fromEntity().apply(entity))
                     .collect(toSet());
             own.forEach(reader -> former.apply(reader.route())
-                    .filter(key -> !kept.contains(key))
+                    .filter(key -> key instanceof String && !kept.contains(key))
                     .forEach(key -> listener.accept(reader.bucket(), (String) key)));
         } catch (RuntimeException | LinkageError unreadable) {
             log.debug("cannot read the keys of {}", entity.getClass().getName(), unreadable);

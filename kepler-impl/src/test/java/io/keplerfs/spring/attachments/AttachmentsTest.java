@@ -1,5 +1,6 @@
 package io.keplerfs.spring.attachments;
 
+import static com.google.common.base.Preconditions.checkArgument;
 import static io.keplerfs.spring.attachments.JpaApplications.h2;
 import static io.keplerfs.spring.attachments.JpaApplications.inTransaction;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -71,7 +72,11 @@ class AttachmentsTest {
     }
 
     @Embeddable
-    record Page(@Attachment("files/posts/") String image) {}
+    record Page(@Attachment("files/posts/") String image) {
+        Page {
+            checkArgument(!"unreadable".equals(image));
+        }
+    }
 
     @Entity(name = "Album")
     static class Album {
@@ -210,6 +215,23 @@ class AttachmentsTest {
                                 .containsExactlyInAnyOrder(kept.cover, ofForgottenTable, ofHiddenRow);
                     });
                 });
+    }
+
+    @Test
+    void anElementThatCannotBeReadIsDeletedWithItsOwner() {
+        JpaApplications.with(database, Map.of(), Album.class, Page.class).run(context -> {
+            EntityManagerFactory unit = context.getBean(EntityManagerFactory.class);
+            EntityManager entities = SharedEntityManagerCreator.createSharedEntityManager(unit);
+            TransactionTemplate transaction = new TransactionTemplate(new JpaTransactionManager(unit));
+            Album album = new Album();
+            album.pages.add(new Page("first"));
+            transaction.executeWithoutResult(status -> entities.persist(album));
+            sql.update("UPDATE Album_pages SET image = 'unreadable'");
+
+            transaction.executeWithoutResult(status -> entities.remove(entities.find(Album.class, album.id)));
+
+            assertThat(sql.queryForList("SELECT id FROM Album")).isEmpty();
+        });
     }
 
     @Test
