@@ -9,7 +9,6 @@ import io.keplerfs.ExpiryRule;
 import io.keplerfs.text.ExpiryNote;
 import java.util.LinkedHashSet;
 import java.util.List;
-import java.util.Map;
 import java.util.Set;
 import java.util.stream.Stream;
 import org.jspecify.annotations.NullMarked;
@@ -66,7 +65,7 @@ record DeclaredExpiry(String application, List<ExpiryRule> rules) {
         BucketSettings changed = settings;
         for (ExpiryRule former : setIn(settings)) {
             if (!next.contains(former)) {
-                changed = withoutNotesOf(former, changed.withoutExpiry(former.prefix(), former.kind()));
+                changed = changed.withoutExpiry(former.prefix(), former.kind());
             }
         }
         for (ExpiryRule rule : next) {
@@ -80,36 +79,13 @@ record DeclaredExpiry(String application, List<ExpiryRule> rules) {
         return setIn(settings).stream().filter(set -> !isCovered(set, rules)).toList();
     }
 
-    /** A rule that somebody has changed since is no longer the application's. A former rule that an operator has set again is. */
+    /** A rule that somebody has changed since is no longer the application's. A former rule that somebody has set again is. */
     private List<ExpiryRule> setIn(BucketSettings settings) {
         List<ExpiryRule> noted = notedIn(settings);
         Set<String> former = formerIn(settings);
         return settings.expiry().stream()
-                .filter(rule -> noted.contains(rule)
-                        || (former.contains(hashOf(rule))
-                                && notesOf(rule, settings).isEmpty()))
+                .filter(rule -> noted.contains(rule) || former.contains(hashOf(rule)))
                 .toList();
-    }
-
-    /** The names of the notes in which applications list this rule. */
-    private static List<String> notesOf(ExpiryRule rule, BucketSettings settings) {
-        return settings.notes().entrySet().stream()
-                .filter(note -> note.getKey().startsWith(ExpiryNote.OF_APPLICATION)
-                        && rulesIn(note.getValue()).contains(rule))
-                .map(Map.Entry::getKey)
-                .toList();
-    }
-
-    /** An application that still has the rule notes it again at its next start. An earlier name of this one must not claim it for ever. */
-    private static BucketSettings withoutNotesOf(ExpiryRule rule, BucketSettings settings) {
-        BucketSettings changed = settings;
-        for (String name : notesOf(rule, settings)) {
-            List<ExpiryRule> rest = rulesIn(settings.notes().getOrDefault(name, "")).stream()
-                    .filter(other -> !other.equals(rule))
-                    .toList();
-            changed = rest.isEmpty() ? changed.withoutNote(name) : changed.withNote(name, textOf(rest));
-        }
-        return changed;
     }
 
     /** The rules that the last start of the application has set. */

@@ -36,8 +36,6 @@ class DeclaredExpiryTest {
                 shop(SHORT).applyTo(new DeclaredExpiry("com.shop", List.of(SHORT)).applyTo(BucketSettings.DEFAULTS));
 
         assertThat(shop().applyTo(renamed).expiry()).isEmpty();
-        assertThat(shop().applyTo(shop().applyTo(renamed).withExpiry(SHORT)).expiry())
-                .isEmpty();
     }
 
     @Test
@@ -104,13 +102,6 @@ class DeclaredExpiryTest {
         assertThat(started.expiry()).containsExactly(SHORT);
         assertThat(shop().applyTo(started).expiry()).isEmpty();
         assertThat(shop().applyTo(wanted).expiry()).isEmpty();
-    }
-
-    @Test
-    void aRuleThatHasPassedToAnotherApplicationStays() {
-        BucketSettings passed = after(shop(SHORT), shop(), new DeclaredExpiry("job", List.of(SHORT)));
-
-        assertThat(shop().applyTo(passed).expiry()).containsExactly(SHORT);
     }
 
     @Test
