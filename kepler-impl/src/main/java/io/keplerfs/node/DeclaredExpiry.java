@@ -71,7 +71,14 @@ record DeclaredExpiry(String application, List<ExpiryRule> rules) {
         for (ExpiryRule rule : next) {
             changed = changed.withExpiry(rule);
         }
-        return next.isEmpty() ? changed.withoutNote(note()) : changed.withNote(note(), textOf(next));
+        // A withheld rule is noted too, unless a milder one stands for it.
+        List<ExpiryRule> noted = rules.stream()
+                .map(rule -> next.stream()
+                        .filter(kept -> isSameTarget(kept, rule))
+                        .findFirst()
+                        .orElse(rule))
+                .toList();
+        return noted.isEmpty() ? changed.withoutNote(note()) : changed.withNote(note(), textOf(noted));
     }
 
     /** The rules of the application that remove something earlier than the declared ones do. */
@@ -79,16 +86,20 @@ record DeclaredExpiry(String application, List<ExpiryRule> rules) {
         return setIn(settings).stream().filter(set -> !isCovered(set, rules)).toList();
     }
 
-    /** A rule that somebody has changed since is no longer the application's. A former rule that somebody has set again is. */
+    /**
+     * A rule that somebody has changed since is no longer the application's. A former rule that somebody has set again is, if the last
+     * start has declared a rule for its files. Otherwise it has passed to an operator, to code or to another application.
+     */
     private List<ExpiryRule> setIn(BucketSettings settings) {
         List<ExpiryRule> noted = notedIn(settings);
         Set<String> former = formerIn(settings);
         return settings.expiry().stream()
-                .filter(rule -> noted.contains(rule) || former.contains(hashOf(rule)))
+                .filter(rule -> noted.contains(rule)
+                        || (former.contains(hashOf(rule)) && noted.stream().anyMatch(own -> isSameTarget(own, rule))))
                 .toList();
     }
 
-    /** The rules that the last start of the application has set. */
+    /** The rules that the last start of the application has set or withheld. */
     List<ExpiryRule> notedIn(BucketSettings settings) {
         return rulesIn(settings.notes().getOrDefault(note(), ""));
     }

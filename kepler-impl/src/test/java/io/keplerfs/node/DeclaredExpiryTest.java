@@ -21,6 +21,10 @@ class DeclaredExpiryTest {
         return new DeclaredExpiry("shop", List.of(rules));
     }
 
+    private static DeclaredExpiry job(ExpiryRule... rules) {
+        return new DeclaredExpiry("job", List.of(rules));
+    }
+
     @Test
     void aStartRemovesOnlyTheRulesOfItsApplication() {
         BucketSettings set = shop(SHORT).applyTo(BucketSettings.DEFAULTS);
@@ -102,6 +106,28 @@ class DeclaredExpiryTest {
         assertThat(started.expiry()).containsExactly(SHORT);
         assertThat(shop().applyTo(started).expiry()).isEmpty();
         assertThat(shop().applyTo(wanted).expiry()).isEmpty();
+    }
+
+    @Test
+    void aWithheldRuleThatSomebodyHasSetGoesWithItsProperty() {
+        BucketSettings wanted = after(shop(SHORT), shop(), shop(SHORT)).withExpiry(SHORT);
+
+        assertThat(shop().applyTo(wanted).expiry()).isEmpty();
+    }
+
+    @Test
+    void aRuleThatHasPassedToAnotherApplicationOrToCodeStays() {
+        BucketSettings removed = after(shop(SHORT), shop());
+
+        assertThat(shop().applyTo(job(SHORT).applyTo(removed)).expiry()).containsExactly(SHORT);
+        assertThat(shop().applyTo(removed.withExpiry(SHORT)).expiry()).containsExactly(SHORT);
+    }
+
+    @Test
+    void aRuleThatTwoApplicationsHaveLengthenedStaysLong() {
+        assertThat(after(shop(SHORT), job(SHORT), shop(LONG), job(LONG), job(SHORT))
+                        .expiry())
+                .containsExactly(LONG);
     }
 
     @Test
