@@ -41,12 +41,6 @@ public interface InnerBucket extends Bucket, InnerNotes {
                         + ". Pass the bucket or the cluster without its wrapper or proxy"));
     }
 
-    /** Waits for the {@linkplain #agreedDateAsync date of most members}. Empty for a bucket of an application. */
-    static Optional<Instant> agreedDateOf(Bucket bucket) throws KeplerException {
-        Optional<InnerBucket> inner = of(bucket);
-        return inner.isPresent() ? Optional.of(Waiting.forResult(inner.get().agreedDateAsync())) : Optional.empty();
-    }
-
     /** Reads a page of any bucket. That of an application gets the cursor alone. */
     static ChangePage changePageOf(Bucket bucket, FeedQuery query) throws KeplerException {
         Optional<InnerBucket> inner = of(bucket);

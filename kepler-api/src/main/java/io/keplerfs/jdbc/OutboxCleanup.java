@@ -12,6 +12,7 @@ import io.keplerfs.PartUploadPage;
 import io.keplerfs.PreconditionFailedException;
 import io.keplerfs.inner.InnerBucket;
 import io.keplerfs.inner.OutboxNote;
+import io.keplerfs.Waiting;
 import java.lang.System.Logger.Level;
 import java.sql.SQLException;
 import java.time.Duration;
@@ -109,7 +110,8 @@ record OutboxCleanup(OutboxTable table, String mark, KeplerCluster cluster, Dura
 
         Instant get(Bucket bucket) throws KeplerException {
             if (agreed.isEmpty()) {
-                agreed = Optional.of(InnerBucket.agreedDateOf(bucket).orElseGet(Instant::now));
+                Optional<InnerBucket> inner = InnerBucket.of(bucket);
+                agreed = Optional.of(inner.isPresent() ? Waiting.forResult(inner.get().agreedDateAsync()) : Instant.now());
             }
             return agreed.get();
         }
