@@ -143,6 +143,22 @@ class NewBucketTest {
 
     @Tag("busy")
     @Test
+    void aClockThatWasAheadBringsNoFastWriteIntoTheNextBucket() {
+        cluster.isolate(3);
+        cluster.node(3).process.setSkew(Duration.ofDays(1).toMillis());
+        cluster.await(cluster.putLater(3, "before", content(1), FAST));
+        cluster.node(3).process.setSkew(0);
+        cluster.pass(Duration.ofSeconds(1));
+        makeAnew(1);
+        cluster.network.heal();
+        awaitDelivery(3);
+
+        assertThat(keys(1)).isEmpty();
+        assertThat(cluster.await(bucket(1).conflicts().listPageAsync(ALL)).conflicts())
+                .isEmpty();
+    }
+
+    @Test
     void aFastWriteBelongsToTheBucketOfItsTimeAndAllElseIsFreed() {
         cluster.await(bucket(1).deleteAsync("lock", DeleteOptions.defaults().withFencingToken(9)));
         cluster.isolate(3);
