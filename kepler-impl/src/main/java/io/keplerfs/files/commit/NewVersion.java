@@ -7,8 +7,10 @@ import io.keplerfs.KeplerException;
 import io.keplerfs.base.async.Loop;
 import io.keplerfs.cluster.register.level6.DeleteFindings;
 import io.keplerfs.cluster.register.value.ChangeResult;
+import io.keplerfs.cluster.register.value.HybridClock;
 import io.keplerfs.cluster.register.value.RegisterValue;
 import io.keplerfs.cluster.register.value.SpaceUse;
+import io.keplerfs.cluster.register.value.WriteRequest;
 import io.keplerfs.files.context.WriteCondition;
 import io.keplerfs.files.format.History;
 import io.keplerfs.files.format.HistoryFormat;
@@ -196,15 +198,18 @@ final class NewVersion implements HistoryEdit {
 
     /**
      * A version that is missing has never been there, unless a version was removed since the first attempt. But a request that was
-     * refused leaves no version either.
+     * refused leaves no version either. And the first attempt of a repeated request may be older than all that this node has read.
      */
     @Override
     public Optional<History> applyInDoubt(RegisterValue current, History history) throws KeplerException {
-        boolean mayBeRefused = current.hasLedger()
-                && request.terms().requestOf(id, loop.time().millis()).isRepeatable()
-                && !request.origin().isRestore();
+        WriteRequest sent = request.terms().requestOf(id, loop.time().millis());
+        boolean mayBeCopy = sent.isRepeatable() && !request.origin().isRestore();
+        long firstSentTime = mayBeCopy
+                ? HybridClock.stamp(Math.max(0, sent.notBeforeMillis() - WriteRequest.NEW.toMillis()))
+                : Long.MAX_VALUE;
         boolean tells = history.find(id).isPresent()
-                || (!mayBeRefused && HistoryFormat.intactSince(current) <= firstBaseTime.orElse(0));
+                || (!(mayBeCopy && current.hasLedger())
+                        && HistoryFormat.intactSince(current) <= Math.min(firstBaseTime.orElse(0), firstSentTime));
         return tells ? Optional.of(apply(current, history)) : Optional.empty();
     }
 
