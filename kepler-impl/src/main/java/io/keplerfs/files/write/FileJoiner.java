@@ -89,14 +89,15 @@ public final class FileJoiner {
         }
         CompletableFuture<FileInfo> written = pieces.size() == 1
                 ? find(pieces.get(0), call.left())
-                        .thenCompose(source -> unlessMoveIsReleased(key, source, options))
-                        .thenCompose(source -> copy(
-                                bucket,
-                                key,
-                                source,
-                                options,
-                                creditOf(bucket, source, options, QuotaCredit.ofRename(source.length())),
-                                call))
+                        .thenCompose(source -> isMoveReleased(key, source, options)
+                                ? put.committer().refuse(bucket, key, options, call, givenUp(source))
+                                : copy(
+                                        bucket,
+                                        key,
+                                        source,
+                                        options,
+                                        creditOf(bucket, source, options, QuotaCredit.ofRename(source.length())),
+                                        call))
                         .exceptionallyCompose(Futures.recover(
                                 ForbiddenException.class,
                                 refused -> failedFuture(explained(refused, bucket, key, pieces.get(0)))))
@@ -145,21 +146,22 @@ public final class FileJoiner {
      * A file system that has read the claim of a move may send its copy after the mover has given up. A later claim may have replaced
      * the released one by then. The sender can undo a copy to a new name, but not a copy that has replaced a file.
      */
-    private static CompletableFuture<StoredRange> unlessMoveIsReleased(
-            String key, StoredRange source, PutOptions options) {
+    private static boolean isMoveReleased(String key, StoredRange source, PutOptions options) {
         String sourceKey = source.register().key();
         boolean isReplacingMove = !sourceKey.equals(key)
                 && WriteCondition.of(options).unclaimedVersion().isPresent();
-        boolean isReleased = MoveNote.in(source.manifest().notes().pairs())
+        return MoveNote.in(source.manifest().notes().pairs())
                 .filter(note -> options.version().map(VersionId::toString).equals(Optional.of(note.id()))
                         ? !note.isOpen()
                         : isReplacingMove
                                 && note.source().equals(source.version().toString()))
                 .isPresent();
-        return isReleased
-                ? failedFuture(new PreconditionFailedException(
-                        "the move of " + ManifestCommitter.name(source.register()) + " was given up"))
-                : completedFuture(source);
+    }
+
+    /** An earlier attempt may have made the copy, and a source that stays as an older version can be claimed again. */
+    private static PreconditionFailedException givenUp(StoredRange source) {
+        return new PreconditionFailedException(
+                "the move of " + ManifestCommitter.name(source.register()) + " was given up");
     }
 
     /** The usual advice for a full bucket is to delete older versions. Whoever restores one must keep them. */
