@@ -426,7 +426,7 @@ public final class FileRules {
      * and its date is then later than that of the file.
      */
     private static boolean mayBeCopyFrom(RegisterValue fast, RegisterValue former) {
-        if (fast.isNone() || former.isNone() || !former.hasLedger()) {
+        if (fast.isNone() || former.isNone()) {
             return false;
         }
         WriteTime taken = Manifest.writtenOf(fast);

@@ -64,6 +64,12 @@ class FastCopyInAMergeTest {
     }
 
     @Test
+    void aFileOfFormatLevelSixMayHaveHadEveryEarlierPut() {
+        assertThat(deliver(file, copy)).isEqualTo(FileRules.Plain.CONFLICT_FIRST);
+        assertThat(deliver(copy, file)).isEqualTo(FileRules.Plain.SUPERSEDED);
+    }
+
+    @Test
     void aLatePutThatTheFileHasNeverHadWinsByItsDate() {
         assertThat(deliver(file.withLedger(Ledger.EMPTY), copy)).isEqualTo(FileRules.Plain.SUPERSEDED);
     }
