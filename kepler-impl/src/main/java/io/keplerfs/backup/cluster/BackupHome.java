@@ -221,6 +221,11 @@ record BackupHome(TargetLink link, BackupEnvironment.SiteOpener sites, SitePlace
                 : Optional.of(new Held(lease, stored.arrivedAt()));
     }
 
+    /** When a cluster has last renewed or released the lease, by the clock of the target. */
+    Optional<Instant> lastLeaseAt() throws IOException {
+        return leases().stream().map(Site.Listed::arrivedAt).max(Comparator.naturalOrder());
+    }
+
     private List<Site.Listed> leases() throws IOException {
         List<Site.Listed> found = new ArrayList<>();
         return ask(root, site -> {

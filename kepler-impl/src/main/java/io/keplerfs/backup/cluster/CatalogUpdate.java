@@ -126,7 +126,12 @@ record CatalogUpdate(BackupPlan plan, BackupEnvironment environment, OwnCluster 
         Seen seen = found.isPresent() ? found.get() : begin(homes, before);
         if (!seen.catalog().isOwnedBy(self)) {
             if (!isOfEarlierSelf(seen.catalog(), before)) {
-                return store(refused(seen, before));
+                Optional<RestoreWithoutCatalog> restore =
+                        withBuckets ? RestoreWithoutCatalog.find(plan, environment, seen, self) : Optional.empty();
+                if (restore.isEmpty()) {
+                    return store(refused(seen, before));
+                }
+                restore.get().complete();
             }
             seen = seen.home().take(seen, seen.catalog().adoptedBy(self));
         }

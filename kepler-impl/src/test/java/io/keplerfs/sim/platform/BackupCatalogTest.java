@@ -5,6 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.keplerfs.Bucket;
 import io.keplerfs.DeleteOptions;
 import io.keplerfs.FileVersion;
+import io.keplerfs.KeplerCluster;
+import io.keplerfs.ListOptions;
 import io.keplerfs.admin.AccessKeyOptions;
 import io.keplerfs.admin.AccessKeys;
 import io.keplerfs.admin.FollowerStatus;
@@ -13,6 +15,8 @@ import io.keplerfs.admin.Quota;
 import io.keplerfs.backup.site.SiteKeys;
 import io.keplerfs.cluster.view.release.Release;
 import io.keplerfs.files.EmbeddedCluster;
+import io.keplerfs.inner.TrashBucket;
+import io.keplerfs.inner.UploadPath;
 import io.keplerfs.sim.platform.InstanceBackup.Settings;
 import io.keplerfs.sim.platform.PlatformPlan.Step;
 import io.keplerfs.sim.whole.OldFormats;
@@ -34,6 +38,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 @Tag("busy")
 class BackupCatalogTest {
     private static final String REPORTS = SiteKeys.BUCKETS + "reports/";
+    private static final UploadPath UPLOADS = new UploadPath(World.BUCKET, "");
 
     private static PlatformPlan temporary(Step... steps) {
         PlatformPlan plan = new PlatformPlan(1, steps);
@@ -292,6 +297,87 @@ class BackupCatalogTest {
             assertThat(run.offsite().requests.stream().skip(requests).filter(Offsite.Request::isWrite))
                     .anyMatch(request -> request.key().equals(SiteKeys.CATALOG))
                     .noneMatch(request -> request.key().equals(old));
+        });
+    }
+
+    /** Leaves a cluster as 0.1.0-M8 restores it: it has only the bucket at the root, and a trash of its own. */
+    private static void restoreAsLastRelease(PlatformRun run) {
+        CatalogScenes scenes = new CatalogScenes(run);
+        scenes.ask(cluster -> trashOf(cluster).put("before", new byte[1]));
+        addReportsAndAKey(run);
+        BackupScenes backups = new BackupScenes(run);
+        backups.stopAll(run.platform.wanted());
+        run.platform.backup = new Settings(Optional.empty(), true, List.of("production"));
+        run.platform.database.follow("DELETE FROM kepler_seeds WHERE cluster_name <> '(backups)'");
+        backups.startEmpty(3);
+        run.judge.require(
+                () -> run.platform.wanted().stream().allMatch(Instance::isReady), Duration.ofMinutes(5), "no restore");
+        scenes.ask(cluster -> {
+            CatalogScenes.delete(cluster, "reports");
+            CatalogScenes.delete(cluster, UPLOADS.trash());
+            trashOf(cluster).put("after", new byte[1]);
+            return any(run).backup().claimRoot();
+        });
+        run.traffic.resume();
+    }
+
+    private static Bucket trashOf(KeplerCluster cluster) throws IOException {
+        TrashBucket.prepare(cluster, UPLOADS);
+        return cluster.bucket(UPLOADS.trash());
+    }
+
+    private static void deployWithBackup(PlatformRun run) {
+        run.platform.backup = Settings.PRODUCTION;
+        new Pipeline(run, Step.of(Scene.START_FIRST, 1)).play();
+        run.world.pass(CatalogScenes.SAVED_WITHIN);
+    }
+
+    @Test
+    void theUpdateAfterARestoreByTheLastReleaseTakesTheCatalogAndLosesNoCopy() {
+        PlatformRun.check(temporary(), run -> {
+            restoreAsLastRelease(run);
+
+            deployWithBackup(run);
+
+            assertThat(any(run).askForHealth().reason()).doesNotContain("stopped");
+            new BackupScenes(run).recreate(run.platform.wanted());
+            assertThat(String.join("\n", new CatalogScenes(run).ask(CatalogScenes::describe)))
+                    .contains("reports/old", UPLOADS.trash() + "/before", UPLOADS.trash() + "/after");
+        });
+    }
+
+    @Test
+    void aCloneOfTheLastReleaseThatHasRunBesideProductionGetsNoCatalog() {
+        PlatformRun.check(temporary(), run -> {
+            restoreAsLastRelease(run);
+            run.traffic.pause();
+            run.world.pass(Duration.ofMinutes(16));
+            atTarget(run, copies -> {
+                String lease = copies.listPage(ListOptions.prefix(SiteKeys.LEASES))
+                        .files()
+                        .get(0)
+                        .key();
+                return copies.put(lease, copies.get(lease));
+            });
+            byte[] catalog = atTarget(run, copies -> copies.get(SiteKeys.CATALOG));
+
+            run.platform.backup = Settings.PRODUCTION;
+            Instance updated = run.platform.start();
+            run.world.pass(CatalogScenes.SAVED_WITHIN);
+
+            assertThat(updated.askForHealth().reason()).contains("holds the backup of the cluster");
+            assertThat(BackupCatalogTest.<byte[]>atTarget(run, copies -> copies.get(SiteKeys.CATALOG)))
+                    .isEqualTo(catalog);
+            run.platform.stop(updated);
+            atTarget(
+                    run,
+                    copies -> copies.delete(copies.listPage(ListOptions.prefix(SiteKeys.LEASES))
+                            .files()
+                            .get(0)
+                            .key()));
+            run.world.pass(CatalogScenes.SAVED_WITHIN);
+            deployWithBackup(run);
+            run.traffic.resume();
         });
     }
 

@@ -357,6 +357,10 @@ final class Instance extends WholeNode {
         return backup.filter(InstanceBackup::isOpen).isPresent();
     }
 
+    InstanceBackup backup() {
+        return backup.orElseThrow();
+    }
+
     void orderAdoption() {
         backup.orElseThrow().orderAdoption();
     }

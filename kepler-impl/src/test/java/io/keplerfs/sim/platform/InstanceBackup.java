@@ -6,18 +6,23 @@ import io.keplerfs.backup.MirrorAdmin;
 import io.keplerfs.backup.cluster.BackupEnvironment;
 import io.keplerfs.backup.cluster.BackupPlan;
 import io.keplerfs.backup.mirror.MirrorDelivery;
+import io.keplerfs.backup.restore.SiteCopy;
+import io.keplerfs.backup.site.SitePlace;
 import io.keplerfs.backup.site.SourceNode;
 import io.keplerfs.backup.site.StoredPlace;
 import io.keplerfs.base.encryption.WrappingKeys;
 import io.keplerfs.files.EmbeddedCluster;
+import io.keplerfs.follow.targets.TargetLink;
 import io.keplerfs.node.NodeParts;
 import io.keplerfs.node.backup.NodeBackup;
 import io.keplerfs.node.backup.NodeTargets;
+import io.keplerfs.restore.InnerCopy;
 import io.keplerfs.sim.whole.SimFollowers;
 import io.keplerfs.sim.whole.SimThreads;
 import io.keplerfs.sim.whole.World;
 import io.keplerfs.spi.Keyring;
 import io.keplerfs.values.Target;
+import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -162,6 +167,21 @@ final class InstanceBackup {
             environment.ifPresent(backup.keeper()::release);
             return true;
         }));
+    }
+
+    /** Does what 0.1.0-M8 does at the end of its restore. It takes the claim at the root, and knows neither catalog nor lease. */
+    boolean claimRoot() throws IOException {
+        BackupEnvironment own = environment.orElseThrow();
+        Target target = Offsite.TARGET.withBucket(World.BUCKET);
+        try (TargetLink link = own.links().apply(target);
+                SiteCopy copy = new SiteCopy(
+                        own.cluster(),
+                        World.BUCKET,
+                        own.sites().open(link, SitePlace.root(target, World.BUCKET)),
+                        link)) {
+            copy.ownedBy(backup.plan().ownerTags()).adopt(InnerCopy.Adoption.COMPARED, finding -> {}, report -> {});
+        }
+        return true;
     }
 
     /** Does what the action {@code adopt} of the actuator does. */
