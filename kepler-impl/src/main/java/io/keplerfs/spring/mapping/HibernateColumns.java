@@ -96,6 +96,7 @@ final class HibernateColumns {
     private final Set<Mark> reached = new HashSet<>();
     private final List<KeyColumn> columns = new ArrayList<>();
     private final Map<Class<?>, List<KeyReader>> readers = new HashMap<>();
+    private final Set<String> plainRoles = new HashSet<>();
 
     /** Those of the entity that the walk is in. */
     private List<KeyReader> readersOfEntity = new ArrayList<>();
@@ -119,6 +120,11 @@ final class HibernateColumns {
     /** Call it after {@link #in}. */
     Map<Class<?>, List<KeyReader>> readers() {
         return Map.copyOf(readers);
+    }
+
+    /** The roles of the collections that can contain no association. Call it after {@link #in}. */
+    Set<String> plainRoles() {
+        return Set.copyOf(plainRoles);
     }
 
     /** With a table for each class, an inherited attribute names only the table of the class that declares it. */
@@ -195,6 +201,20 @@ final class HibernateColumns {
             }
             descend(index, keys);
         }
+        if (isPlain(collection.getElementDescriptor()) && (index == null || isPlain(index))) {
+            plainRoles.add(collection.getCollectionDescriptor().getRole());
+        }
+    }
+
+    /** Any part that is neither a basic value nor an embeddable may lead to an entity. */
+    private static boolean isPlain(ModelPart part) {
+        if (part instanceof EmbeddableValuedModelPart embedded) {
+            List<ModelPart> attributes = new ArrayList<>();
+            embedded.getEmbeddableTypeDescriptor()
+                    .forEachAttributeMapping((AttributeMapping attribute) -> attributes.add(attribute));
+            return attributes.stream().allMatch(HibernateColumns::isPlain);
+        }
+        return part instanceof BasicValuedModelPart;
     }
 
     private void descend(ModelPart part, Place place) {

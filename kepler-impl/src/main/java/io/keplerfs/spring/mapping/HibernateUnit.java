@@ -34,7 +34,7 @@ final class HibernateUnit {
         return new MappedKeys(
                 databaseOf(hibernate, first),
                 walk.in(hibernate.getMappingMetamodel()),
-                listener -> new RemovedKeys(walk.readers(), listener).listenTo(hibernate));
+                listener -> new RemovedKeys(walk.readers(), walk.plainRoles(), listener).listenTo(hibernate));
     }
 
     /** Only Hibernate 7 has the two mappers. */

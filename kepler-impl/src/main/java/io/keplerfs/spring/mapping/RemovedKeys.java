@@ -33,9 +33,10 @@ import org.slf4j.LoggerFactory;
  * is not reported, because the query of the sweeper may not see that row, which would then count as deleted. Thread-safe.
  *
  * @param readers by the class of the entity
+ * @param plainRoles the roles of the collections that can contain no association.
  * @param listener gets a bucket and a key
  */
-record RemovedKeys(Map<Class<?>, List<KeyReader>> readers, BiConsumer<String, String> listener)
+record RemovedKeys(Map<Class<?>, List<KeyReader>> readers, Set<String> plainRoles, BiConsumer<String, String> listener)
         implements PostDeleteEventListener,
                 PostUpdateEventListener,
                 PreCollectionRemoveEventListener,
@@ -78,11 +79,16 @@ record RemovedKeys(Map<Class<?>, List<KeyReader>> readers, BiConsumer<String, St
                 : Stream.ofNullable(row[at]).flatMap(route.fromHolder());
     }
 
-    /** Hibernate deletes the elements of a lazy collection unread, so one with attachments is loaded first. */
+    /**
+     * Hibernate deletes the elements of a lazy collection unread, so one with attachments is loaded first. That must put no entity into the
+     * session, where the application would find it outdated after a bulk update.
+     */
     @Override
     public void onPreRemoveCollection(PreCollectionRemoveEvent event) {
         PersistentCollection<?> collection = event.getCollection();
         if (collection != null
+                && collection.getRole() != null
+                && plainRoles.contains(collection.getRole())
                 && readersOf(event.getAffectedOwnerOrNull()).stream()
                         .anyMatch(reader -> reader.route().holder().equals(collection.getRole()))) {
             load(collection);

@@ -13,13 +13,17 @@ import io.keplerfs.jdbc.UploadSweeper;
 import io.keplerfs.spring.Attachment;
 import io.keplerfs.spring.KeplerAutoConfiguration;
 import io.keplerfs.spring.KeplerTemplate;
+import jakarta.persistence.Column;
 import jakarta.persistence.ElementCollection;
 import jakarta.persistence.Embeddable;
+import jakarta.persistence.Embedded;
 import jakarta.persistence.Entity;
 import jakarta.persistence.EntityManager;
 import jakarta.persistence.EntityManagerFactory;
 import jakarta.persistence.GeneratedValue;
 import jakarta.persistence.Id;
+import jakarta.persistence.JoinColumn;
+import jakarta.persistence.ManyToOne;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
 import java.nio.file.Path;
@@ -30,11 +34,16 @@ import java.util.List;
 import java.util.Map;
 import java.util.function.Supplier;
 import javax.sql.DataSource;
+import org.hibernate.Session;
+import org.hibernate.annotations.Any;
+import org.hibernate.annotations.AnyDiscriminatorValue;
+import org.hibernate.annotations.AnyKeyJavaClass;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.boot.autoconfigure.AutoConfigurations;
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
 import org.springframework.context.ApplicationContext;
@@ -103,6 +112,56 @@ class AttachmentsTest {
         Album(String cover) {
             this.cover = cover;
         }
+    }
+
+    @Entity(name = "Person")
+    static class Person {
+        @Id
+        int id;
+    }
+
+    @Embeddable
+    static class Signature {
+        @ManyToOne
+        Person signer = new Person();
+    }
+
+    @Embeddable
+    static class Scan {
+        @Attachment("files/posts/")
+        String image = "posts/scan";
+
+        @Embedded
+        Signature signature = new Signature();
+    }
+
+    @Embeddable
+    static class Letter {
+        @Attachment("files/posts/")
+        String image = "posts/letter";
+
+        @Any
+        @AnyKeyJavaClass(Integer.class)
+        @AnyDiscriminatorValue(discriminator = "person", entity = Person.class)
+        @Column(name = "sender_kind")
+        @JoinColumn(name = "sender_id")
+        Object sender = new Person();
+    }
+
+    @Entity(name = "Dossier")
+    static class Dossier {
+        @Id
+        int id;
+
+        @ElementCollection
+        List<Scan> scans = new ArrayList<>();
+
+        @ElementCollection
+        List<Letter> letters = new ArrayList<>();
+
+        @Attachment("files/posts/")
+        @ElementCollection
+        Map<Person, String> portraits = new HashMap<>();
     }
 
     private ApplicationContextRunner application() {
@@ -231,6 +290,39 @@ class AttachmentsTest {
             transaction.executeWithoutResult(status -> entities.remove(entities.find(Album.class, album.id)));
 
             assertThat(sql.queryForList("SELECT id FROM Album")).isEmpty();
+        });
+    }
+
+    /** After a bulk update, the application would find such an entity outdated, and write it back. */
+    @ParameterizedTest
+    @ValueSource(strings = {"nested", "any", "index"})
+    void aDeletePutsNoOtherEntityIntoTheSession(String association) {
+        JpaApplications.with(database, Map.of(), Dossier.class, Person.class).run(context -> {
+            EntityManagerFactory unit = context.getBean(EntityManagerFactory.class);
+            EntityManager entities = SharedEntityManagerCreator.createSharedEntityManager(unit);
+            TransactionTemplate transaction = new TransactionTemplate(new JpaTransactionManager(unit));
+            Person person = new Person();
+            Dossier dossier = new Dossier();
+            switch (association) {
+                case "nested" -> {
+                    dossier.scans.add(new Scan());
+                    dossier.scans.get(0).signature.signer = person;
+                }
+                case "any" -> {
+                    dossier.letters.add(new Letter());
+                    dossier.letters.get(0).sender = person;
+                }
+                default -> dossier.portraits.put(person, "posts/portrait");
+            }
+            transaction.executeWithoutResult(status -> List.of(person, dossier).forEach(entities::persist));
+
+            transaction.executeWithoutResult(status -> {
+                entities.remove(entities.find(Dossier.class, dossier.id));
+                entities.flush();
+
+                assertThat(entities.unwrap(Session.class).getStatistics().getEntityCount())
+                        .isZero();
+            });
         });
     }
 
