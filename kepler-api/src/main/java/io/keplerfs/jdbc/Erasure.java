@@ -27,8 +27,8 @@ import java.util.function.Predicate;
  * thread. The first line that fits decides about each version, in the bucket and then in the trash:
  *
  * <pre>
- * a row names its key                      it stays, unless a later upload has replaced the copy that is in the trash
  * in the bucket, and newer than the order  it stays
+ * a row names its key                      the order waits for it, unless a later upload has replaced the copy that is in the trash
  * under a hold                             the order waits for it
  * current in the bucket                    it moves to the trash, because a transaction that is still open may give it a row
  * its key has changed within "after"       the order waits for it
@@ -36,6 +36,9 @@ import java.util.function.Predicate;
  * </pre>
  *
  * <p>Then it deletes the {@link Variants} there whose originals are no longer in the bucket.
+ *
+ * <p>No query tells a row that is kept on purpose from one that a soft delete hides. So the order waits for both, until an operator confirms
+ * a sweep after a pass has reported their files.
  *
  * <p>Only a <i>confirmed</i> order acts: it is committed, of the query of this sweep or a narrower one, and its files were not restored by hand. Others are reported.
  *
@@ -57,8 +60,10 @@ final class Erasure {
     private final boolean isDryRun;
     private final boolean isRestored;
     private final boolean isConfirmed;
+    private final boolean waitsForRows;
     private final Set<String> erased = new TreeSet<>();
     private final Set<String> held = new TreeSet<>();
+    private final Set<String> spared = new TreeSet<>();
     private final Set<String> left = new TreeSet<>();
 
     /** Reads the order. */
@@ -69,7 +74,7 @@ final class Erasure {
             SweepTally tally,
             Sweep.Claim claim,
             SweepTime now,
-            boolean isDryRun)
+            Sweep.Kind kind)
             throws KeplerException {
         this.settings = settings;
         this.order = order;
@@ -79,9 +84,10 @@ final class Erasure {
         this.claim = claim;
         this.now = now;
         this.orderMillis = order.clusterMillis(creations);
-        this.isDryRun = isDryRun;
+        this.isDryRun = kind == Sweep.Kind.DRY_RUN;
         this.isRestored = order.hasLostItsTimes(creations);
         this.isConfirmed = order.isCommitted() && order.isOfQuery(settings) && !isRestored;
+        this.waitsForRows = !(kind == Sweep.Kind.CONFIRMED && isConfirmed && order.isNarrowed());
     }
 
     /** An order of another query acts again when that query returns, so it keeps later uploads out of the trash meanwhile. */
@@ -116,6 +122,7 @@ final class Erasure {
         erased.removeAll(left);
         erased.forEach(key -> tally.add(Count.ERASED, key));
         held.forEach(key -> tally.add(Count.HELD, key));
+        spared.forEach(key -> tally.add(Count.SPARED, key));
     }
 
     /**
@@ -192,15 +199,23 @@ final class Erasure {
 
     /** @param versions of one key, the newest first */
     private void erase(Bucket bucket, List<FileVersion> versions, KeysInUse keys) throws KeplerException {
-        if (versions.isEmpty() || isNeeded(versions.get(0).file().key(), keys)) {
+        if (versions.isEmpty()) {
             return;
         }
+        String key = versions.get(0).file().key();
+        boolean isNeeded = isNeeded(key, keys);
         boolean isInTrash = bucket.name().equals(places.trash.name());
         List<FileVersion> covered = new ArrayList<>();
         for (FileVersion version : versions) {
             if (isInTrash || version.marker() || !isLater(version.file())) {
                 covered.add(version);
             }
+        }
+        if (isNeeded) {
+            if (waitsForRows && !covered.stream().allMatch(FileVersion::marker)) {
+                spare(key);
+            }
+            return;
         }
         Predicate<FileVersion> isCurrent = version -> !isInTrash && version.newest() && !version.marker();
         boolean mayGetRow = covered.stream().anyMatch(isCurrent.or(version -> isYoung(version.file())));
@@ -233,6 +248,13 @@ final class Erasure {
             due.stream()
                     .filter(entry -> entry.newest() && !entry.marker())
                     .forEach(entry -> tally.addToTrash(-1, entry.file().sizeBytes()));
+        }
+    }
+
+    private void spare(String key) {
+        left.add(key);
+        if (isConfirmed) {
+            spared.add(key);
         }
     }
 

@@ -207,7 +207,7 @@ record ErasureOrder(FileInfo file) {
         return other.isCommitted() && other.file.key().equals(file.key());
     }
 
-    private boolean isNarrowed() {
+    boolean isNarrowed() {
         return file.sizeBytes() > 0;
     }
 

@@ -174,7 +174,7 @@ final class Sweep {
         }
         ErasureOrder.Creations creations = ErasureOrder.Creations.read(settings);
         for (ErasureOrder order : orders) {
-            erasures.add(new Erasure(settings, order, creations, tally, claim, now, kind == Kind.DRY_RUN));
+            erasures.add(new Erasure(settings, order, creations, tally, claim, now, kind));
             claim.keep(false);
         }
         return orders;
@@ -256,10 +256,11 @@ final class Sweep {
         var unused = write(asked::storeMarked);
     }
 
-    /** An erasure may have committed since the keys were read. It would take a file that has just returned for a later upload. */
+    /** An erasure may have committed since the keys were read, or have had no pass yet. It would take a file that has just returned for a later upload. */
     private void eraseAgain(List<FileInfo> restored, List<ErasureOrder> beforeReading) throws KeplerException {
         List<ErasureOrder> later = new ArrayList<>(ErasureOrder.all(settings));
-        later.removeIf(order -> !order.isCommitted() || beforeReading.stream().anyMatch(order::isSameCommit));
+        later.removeIf(order -> !order.isCommitted()
+                || (order.isNarrowed() && beforeReading.stream().anyMatch(order::isSameCommit)));
         for (FileInfo entry : restored) {
             for (ErasureOrder order : later) {
                 if (order.names(entry.key())) {

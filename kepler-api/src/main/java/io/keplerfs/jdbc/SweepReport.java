@@ -26,6 +26,7 @@ public final class SweepReport {
         ASKED_FOR,
         ERASED,
         HELD,
+        SPARED,
         OPEN_ERASURES,
         UNCONFIRMED_ERASURES,
         TRASH_FILES,
@@ -178,13 +179,29 @@ public final class SweepReport {
         return keysOf(Count.HELD);
     }
 
-    /** How many erasures are not complete. Each waits for the commit of its transaction, for its turn, for its files' time in the trash, or for a hold. */
+    /**
+     * How many files an erasure has left because rows still name them, as after a soft delete. It stays open until those rows have gone, or
+     * until a sweep is {@linkplain UploadSweeper#confirm confirmed}.
+     */
+    public long spared() {
+        return count(Count.SPARED);
+    }
+
+    /** The keys of {@link #spared()}. */
+    public List<String> sparedKeys() {
+        return keysOf(Count.SPARED);
+    }
+
+    /**
+     * How many erasures are not complete. Each waits for the commit of its transaction, for its turn, for its files' time in the trash, for a
+     * hold, or for the rows of {@linkplain #spared() spared} files.
+     */
     public long openErasures() {
         return count(Count.OPEN_ERASURES);
     }
 
     /**
-     * The keys and folders of the open erasures that delete nothing, although they have files without a row. Nobody has noted their commit,
+     * The keys and folders of the open erasures that delete nothing, although they have files. Nobody has noted their commit,
      * as after a crash, or they were ordered under another query, or before a restore. {@linkplain UploadSweeper#erase Repeat} those that are
      * still wanted.
      */
@@ -218,6 +235,7 @@ public final class SweepReport {
     String summary() {
         return "files=" + files() + ", unused=" + unused() + ", trashed=" + trashed() + ", restored=" + restored()
                 + ", deleted=" + deleted() + ", missing=" + missing() + ", unclaimed=" + unclaimed() + ", askedFor="
-                + askedFor() + ", erased=" + erased() + ", held=" + held() + ", openErasures=" + openErasures();
+                + askedFor() + ", erased=" + erased() + ", held=" + held() + ", spared=" + spared() + ", openErasures="
+                + openErasures();
     }
 }

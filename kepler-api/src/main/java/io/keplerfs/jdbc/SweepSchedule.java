@@ -335,6 +335,14 @@ final class SweepSchedule {
                     "holds keep " + report.held() + " files of " + path + " from their erasure. The first are "
                             + firstOf(report.heldKeys()));
         }
+        if (report.spared() > 0) {
+            log.log(
+                    Level.WARNING,
+                    "rows still name " + report.spared() + " files of " + path
+                            + ", so their erasure stays open. A soft delete leaves its row, so delete those rows for good, or clear"
+                            + " their keys. If the files must stay, confirm a sweep, as docs/java/uploads.md shows. The first are "
+                            + firstOf(report.sparedKeys()));
+        }
         if (!report.unconfirmedErasures().isEmpty()) {
             log.log(
                     Level.WARNING,

@@ -138,7 +138,7 @@ record SweepState(
             counts.put(
                     what,
                     switch (what) {
-                        case HELD, UNCONFIRMED_ERASURES ->
+                        case HELD, SPARED, UNCONFIRMED_ERASURES ->
                             (isErasure && pass.problem().isEmpty() ? pass : sweep).count(what);
                         case RESTORED, ERASED -> sweep.count(what) + pass.count(what);
                         case TRASH_FILES, TRASH_BYTES, ASKED_FOR, OPEN_ERASURES ->

@@ -221,6 +221,7 @@ public class KeplerTemplate {
      * Call it in the transaction that deletes the rows, or after their commit. It only stores the order. Once the transaction has committed,
      * the sweeper reads the keys and acts, as {@link io.keplerfs.jdbc.UploadSweeper#erase} describes. A rollback withdraws the order. If
      * the outcome is unknown, the order deletes nothing, and is {@linkplain io.keplerfs.jdbc.SweepReport#unconfirmedErasures reported}.
+     * A row that stays, as after a soft delete, keeps its file, and {@linkplain io.keplerfs.jdbc.SweepReport#spared the erasure stays open}.
      *
      * @param keyOrFolder a key, or a folder such as {@code documents/42/}, whose closing slash may be left out
      * @throws UncheckedIOException around a {@link KeplerException}, if the order could not be stored

@@ -392,9 +392,12 @@ class UploadsPropertyTest {
             });
 
             UploadSweeper sweeper = context.getBean(UploadSweeper.class);
+            await().until(() -> sweeper.sweep().sparedKeys().equals(List.of(named)));
+            assertThat(files.exists(named)).isTrue();
+            sql.update("UPDATE document SET file_key = 'documents/elsewhere'");
             await().until(() -> sweeper.sweep().openErasures() == 0);
             assertThat(files.stream("").map(file -> file.key()))
-                    .containsExactly(ofOtherTable.get(0), ofOtherTable.get(1), named);
+                    .containsExactly(ofOtherTable.get(0), ofOtherTable.get(1));
             assertThat(kepler.bucket("kepler-trash.files").list("documents/")).isEmpty();
             assertThatThrownBy(() -> kepler.erase(files, "other/1/")).hasMessageContaining("kepler.uploads");
         });

@@ -49,6 +49,7 @@ public record SweepAnswers(Map<String, UploadSweeper> sweepers) {
             fields.put("askedForKeys", report.askedForKeys());
             fields.put("erasedKeys", report.erasedKeys());
             fields.put("heldKeys", report.heldKeys());
+            fields.put("sparedKeys", report.sparedKeys());
             fields.put("unconfirmedErasures", report.unconfirmedErasures());
             answer.put(entry.getKey(), fields);
         }
@@ -87,6 +88,7 @@ public record SweepAnswers(Map<String, UploadSweeper> sweepers) {
         fields.put("askedFor", report.askedFor());
         fields.put("erased", report.erased());
         fields.put("held", report.held());
+        fields.put("spared", report.spared());
         fields.put("openErasures", report.openErasures());
         fields.put("trashFiles", report.trashFiles());
         fields.put("trashBytes", report.trashBytes());

@@ -525,9 +525,11 @@ class SweepStoriesTest {
         SweepReport report = secondPass();
 
         assertThat(report.erasedKeys()).containsExactly("documents/4/photo", "documents/4/unclaimed");
-        assertThat(report.openErasures()).isZero();
+        assertThat(report.sparedKeys()).containsExactly("documents/4/needed");
         assertThat(versionsIn(files)).containsExactly("4/needed", "42/other");
         assertThat(versionsIn(trash)).isEmpty();
+        name("4/needed", "42/other");
+        assertThat(call(sweeper::confirm).openErasures()).isZero();
         name("42/other");
         assertThat(call(sweeper::sweep).erased()).as("the order is closed").isZero();
     }
@@ -557,6 +559,71 @@ class SweepStoriesTest {
     private void keepVersionsAndHolds() {
         call(() -> cluster.changeBucket(
                 "files", now -> now.withVersioning(BucketSettings.Versioning.ON).withHolds()));
+    }
+
+    /** The query still returns the key of a row that a soft delete has hidden. */
+    @Test
+    void anErasureStaysOpenUntilTheRowsOfItsFilesHaveGone() {
+        oldRows("4/photo");
+        call(() -> sweeper.erase("documents/4/"));
+        world.pass(ofSeconds(1));
+        store("4/later");
+        name("other", "4/photo", "4/later");
+
+        assertThat(secondPass().openErasures()).isOne();
+        assertThat(call(sweeper::dryRun).sparedKeys()).containsExactly("documents/4/photo");
+        assertThat(sweeper.lastSweep().orElseThrow().spared()).isOne();
+
+        name("other", "4/later");
+        call(sweeper::sweep);
+        assertThat(secondPass().openErasures()).isZero();
+        assertThat(in(files)).containsExactly("4/later", "other");
+        assertThat(in(trash)).isEmpty();
+    }
+
+    @Test
+    void aConfirmationEndsOnlyTheErasuresWhoseSparedFilesWereReported() {
+        oldRows("4/invoice", "5/photo");
+        call(() -> sweeper.erase("documents/4/"));
+        end(call(() -> sweeper.orderErasure("documents/5/")), /* isCommit= */ true);
+
+        SweepReport report = call(sweeper::confirm);
+
+        assertThat(report.sparedKeys()).containsExactly("documents/5/photo");
+        assertThat(report.openErasures()).isOne();
+        assertThat(in(files)).containsExactly("4/invoice", "5/photo", "other");
+    }
+
+    @Test
+    void anErasureThatWaitsForRowsOutlastsAChangeOfTheQuery() {
+        oldRows("4/photo");
+        call(() -> sweeper.erase("documents/4/"));
+        query += " WHERE size > 0";
+        world.pass(AFTER.plusSeconds(1));
+
+        assertThat(call(newSweeper(PATH)::sweep).unconfirmedErasures()).containsExactly("documents/4/");
+    }
+
+    /** The rows are the same after a rollback, and after the commit of a soft delete. */
+    @Test
+    void anOrderWithoutANotedCommitIsReportedWhileRowsNameItsFiles() {
+        oldRows("4/photo");
+        call(() -> newSweeper(PATH).orderErasure("documents/4/"));
+
+        assertThat(secondPass().unconfirmedErasures()).containsExactly("documents/4/");
+        assertThat(call(sweeper::confirm).openErasures()).isOne();
+        assertThat(in(files)).containsExactly("4/photo", "other");
+    }
+
+    @Test
+    void aFileThatReturnsForAHiddenRowKeepsANewErasureOpen() {
+        abandon("4/photo");
+        oldRows();
+        name("other", "4/photo");
+
+        assertThat(call(() -> sweeper.erase("documents/4/")).restored()).isOne();
+
+        assertThat(secondPass().openErasures()).isOne();
     }
 
     @Test
@@ -590,13 +657,14 @@ class SweepStoriesTest {
     }
 
     @Test
-    void anOpenOrderSparesLaterUploadsAndTheFilesThatHadRows() {
+    void anOpenOrderSparesLaterUploadsAndTheFilesWhoseRowsWereConfirmed() {
         keepVersionsAndHolds();
         oldRows("4/held", "4/kept");
         call(() -> files.annotate(
                 "documents/4/held", Optional.empty(), notes -> notes.withHold(Hold.NONE.withLegal(true))));
         name("other", "4/kept");
         assertThat(call(() -> sweeper.erase("documents/4/")).heldKeys()).containsExactly("documents/4/held");
+        call(sweeper::confirm);
         world.pass(ofSeconds(1));
         store("4/of-another-table");
         abandon("4/later");
@@ -621,7 +689,8 @@ class SweepStoriesTest {
 
         name("other", "4/shared");
 
-        assertThat(secondPass().openErasures()).isZero();
+        assertThat(secondPass().sparedKeys()).containsExactly("documents/4/shared");
+        assertThat(call(sweeper::confirm).openErasures()).isZero();
         assertThat(in(files)).containsExactly("4/shared", "other");
         assertThat(versionsIn(files))
                 .as("two uploads, the move and the return")
@@ -818,7 +887,7 @@ class SweepStoriesTest {
         store("4/of-another-table");
         oldRows("4/photo", "5/photo");
         call(() -> newSweeper(PATH).orderErasure("documents/4/"));
-        call(() -> newSweeper(PATH).orderErasure("documents/5/"));
+        call(() -> newSweeper(PATH).orderErasure("documents/6/"));
         name("other", "5/photo");
         world.pass(AFTER.plusSeconds(1));
 

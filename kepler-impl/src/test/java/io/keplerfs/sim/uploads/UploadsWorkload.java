@@ -669,7 +669,7 @@ public final class UploadsWorkload implements Workload {
         }
     }
 
-    /** Each order ends, at the latest when the application has repeated those that a crash has left unconfirmed. */
+    /** Each order ends, at the latest when the application has repeated those that a crash has left unconfirmed, and an operator has confirmed the rows that stay. */
     private void checkErasures() {
         for (String folder : erasingReleases.keySet()) {
             laws.erasures.isCommitted(folder);
@@ -684,6 +684,7 @@ public final class UploadsWorkload implements Workload {
         List<String> left = insist(ErasureLaws::openOrders);
         for (int rounds = 0; rounds < 24 && !left.isEmpty(); rounds++) {
             world.pass(keep.dividedBy(4));
+            sweepers.get(0).confirmIfSpared();
             left = insist(ErasureLaws::openOrders);
         }
         laws.require(left.isEmpty(), "erasures stay open: " + left);
