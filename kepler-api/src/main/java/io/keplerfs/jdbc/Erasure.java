@@ -102,7 +102,7 @@ final class Erasure {
      */
     void carryOut(KeysInUse keys, List<Erasure> erasures) {
         try {
-            if (!isConfirmed && erasures.stream().anyMatch(this::isRepeatedBy)) {
+            if (isRepeated(order.target(), erasures)) {
                 close();
                 return;
             }
@@ -112,6 +112,7 @@ final class Erasure {
                 }
                 walk(bucket, order.targetFolder(), keys);
             }
+            left.removeIf(key -> isRepeated(key, erasures));
             if (isConfirmed && !isDryRun) {
                 eraseVariants();
             }
@@ -144,10 +145,13 @@ final class Erasure {
         throw new UnavailableException("its variants keep changing");
     }
 
-    private boolean isRepeatedBy(Erasure other) {
-        return other.isConfirmed
-                && other.order.names(order.target())
-                && isAfter(other.orderMillis, other.order.time(), orderMillis, order.time());
+    /** Whether a later order takes this key or folder off an unconfirmed one. */
+    private boolean isRepeated(String keyOrFolder, List<Erasure> erasures) {
+        return !isConfirmed
+                && erasures.stream()
+                        .anyMatch(other -> other.isConfirmed
+                                && other.order.names(keyOrFolder)
+                                && isAfter(other.orderMillis, other.order.time(), orderMillis, order.time()));
     }
 
     /** An unconfirmed order ends when it makes no difference any more. No transaction lasts longer than an upload may wait for its row. */

@@ -608,10 +608,13 @@ class SweepStoriesTest {
     @Test
     void anOrderWithoutANotedCommitIsReportedWhileRowsNameItsFiles() {
         oldRows("4/photo");
-        call(() -> newSweeper(PATH).orderErasure("documents/4/"));
+        call(() -> newSweeper(PATH).orderErasure("documents/4"));
 
-        assertThat(secondPass().unconfirmedErasures()).containsExactly("documents/4/");
+        assertThat(secondPass().unconfirmedErasures()).containsExactly("documents/4");
         assertThat(call(sweeper::confirm).openErasures()).isOne();
+
+        call(() -> sweeper.erase("documents/4/"));
+        assertThat(call(sweeper::confirm).openErasures()).isZero();
         assertThat(in(files)).containsExactly("4/photo", "other");
     }
 
