@@ -2,6 +2,8 @@ package io.keplerfs.sim.pool;
 
 import io.keplerfs.sim.pool.Call.Outcome;
 import io.keplerfs.values.VersionId;
+import java.util.HashMap;
+import java.util.Map;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.LinkedHashSet;
@@ -45,6 +47,9 @@ final class FilePair {
 
     /** Describes each definite answer to a request that was not its first one. */
     final List<String> otherAnswers = new ArrayList<>();
+
+    /** For each id, the last request that has declared it to be a new write. */
+    final Map<VersionId, Request> lastDeclared = new HashMap<>();
 
     /** Whether a change has run while its cluster joined another one, so that its writers need not have seen each other. */
     boolean hasRivals;

@@ -61,6 +61,7 @@ final class Request {
     private final boolean isStepOfMove;
 
     private @Nullable String answer;
+    private boolean wasRefused;
 
     private Request(
             Pool pool,
@@ -85,6 +86,9 @@ final class Request {
         boolean tellsTime = isBulk || chosen.isPresent() || id.notBeforeMillis().isEmpty();
         firstSentMillis = origin.clusterMillis();
         sentAtMillis = tellsTime ? OptionalLong.of(firstSentMillis) : OptionalLong.empty();
+        if (!isStepOfMove && Stream.of(arguments).noneMatch(Request::isRetry)) {
+            pair.lastDeclared.put(id, this);
+        }
     }
 
     /**
@@ -269,7 +273,8 @@ final class Request {
                 : isStepOfMove ? "refused" : failure.getClass().getSimpleName();
         if (answer == null) {
             answer = told;
-        } else if (hasLedger) {
+            wasRefused = failure != null;
+        } else if (hasLedger && !(failure == null && isSentAnew())) {
             pool.world.count("second answer");
             if (!answer.equals(told)) {
                 pair.otherAnswers.add("%s as %s got '%s', and at %.4f through %s '%s' %s"
@@ -283,6 +288,12 @@ final class Request {
                                 Objects.toString(failure, "")));
             }
         }
+    }
+
+    /** After a refusal, a restore sends its id again as a new write. A copy of the refused request then learns of that write. */
+    private boolean isSentAnew() {
+        Request last = pair.lastDeclared.getOrDefault(id, this);
+        return wasRefused && last != this && last.firstSentMillis > firstSentMillis;
     }
 
     /** A fast write is answered before any owner is asked. */
