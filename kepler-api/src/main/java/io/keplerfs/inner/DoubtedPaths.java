@@ -42,6 +42,8 @@ public final class DoubtedPaths {
 
     /** The failure of a read after that wait. */
     public static KeplerException failureOf(NotFoundException missing, SweptPath.Verdict verdict) {
-        return verdict.obstacle().<KeplerException>map(UnavailableException::new).orElse(missing);
+        return verdict.obstacle()
+                .<KeplerException>map(UnavailableException::new)
+                .orElse(missing);
     }
 }

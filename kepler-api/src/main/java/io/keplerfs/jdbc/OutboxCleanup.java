@@ -10,9 +10,9 @@ import io.keplerfs.NotFoundException;
 import io.keplerfs.PartUploadInfo;
 import io.keplerfs.PartUploadPage;
 import io.keplerfs.PreconditionFailedException;
+import io.keplerfs.Waiting;
 import io.keplerfs.inner.InnerBucket;
 import io.keplerfs.inner.OutboxNote;
-import io.keplerfs.Waiting;
 import java.lang.System.Logger.Level;
 import java.sql.SQLException;
 import java.time.Duration;
@@ -111,7 +111,8 @@ record OutboxCleanup(OutboxTable table, String mark, KeplerCluster cluster, Dura
         Instant get(Bucket bucket) throws KeplerException {
             if (agreed.isEmpty()) {
                 Optional<InnerBucket> inner = InnerBucket.of(bucket);
-                agreed = Optional.of(inner.isPresent() ? Waiting.forResult(inner.get().agreedDateAsync()) : Instant.now());
+                agreed = Optional.of(
+                        inner.isPresent() ? Waiting.forResult(inner.get().agreedDateAsync()) : Instant.now());
             }
             return agreed.get();
         }

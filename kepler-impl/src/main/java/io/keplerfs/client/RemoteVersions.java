@@ -3,7 +3,6 @@ package io.keplerfs.client;
 import static io.keplerfs.client.ResponseJson.as;
 import static io.keplerfs.json.FileJson.UNFILTERED;
 
-import io.keplerfs.inner.DoubtedPaths;
 import io.keplerfs.DeleteOptions;
 import io.keplerfs.FileInfo;
 import io.keplerfs.FileSnapshot;
@@ -14,6 +13,7 @@ import io.keplerfs.Notes;
 import io.keplerfs.VersionPage;
 import io.keplerfs.Versions;
 import io.keplerfs.Waiting;
+import io.keplerfs.inner.DoubtedPaths;
 import io.keplerfs.json.NotesJson;
 import io.keplerfs.values.VersionId;
 import java.io.IOException;

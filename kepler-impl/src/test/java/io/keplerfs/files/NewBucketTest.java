@@ -159,6 +159,7 @@ class NewBucketTest {
     }
 
     @Test
+    @Tag("busy")
     void aFastWriteBelongsToTheBucketOfItsTimeAndAllElseIsFreed() {
         cluster.await(bucket(1).deleteAsync("lock", DeleteOptions.defaults().withFencingToken(9)));
         cluster.isolate(3);

@@ -2,11 +2,11 @@ package io.keplerfs.files.lookup;
 
 import static java.util.concurrent.CompletableFuture.failedFuture;
 
-import io.keplerfs.inner.DoubtedPaths;
 import io.keplerfs.NotFoundException;
 import io.keplerfs.base.async.Deadline;
 import io.keplerfs.base.async.Futures;
 import io.keplerfs.base.async.Loop;
+import io.keplerfs.inner.DoubtedPaths;
 import io.keplerfs.inner.SweptPath;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;

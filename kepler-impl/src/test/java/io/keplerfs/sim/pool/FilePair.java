@@ -2,12 +2,12 @@ package io.keplerfs.sim.pool;
 
 import io.keplerfs.sim.pool.Call.Outcome;
 import io.keplerfs.values.VersionId;
-import java.util.HashMap;
-import java.util.Map;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.UUID;
 import java.util.function.Predicate;
