@@ -33,6 +33,7 @@ class DocumentedNamesTest {
             "ETag",
             "Expect",
             "Forwarded",
+            "Via",
             "BadDigest",
             "ChainedTransactionManager",
             "CopyObject",
