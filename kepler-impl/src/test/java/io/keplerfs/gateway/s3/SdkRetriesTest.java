@@ -7,6 +7,7 @@ import io.keplerfs.cluster.register.value.Ledger;
 import io.keplerfs.gateway.s3.protocol.S3Error;
 import java.util.UUID;
 import java.util.function.IntFunction;
+import java.util.function.Supplier;
 import org.jspecify.annotations.NullMarked;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -178,5 +179,45 @@ class SdkRetriesTest {
 
         ANN.get(file).send().isError(S3Error.NO_SUCH_KEY);
         send(upload.completion(), UUID.randomUUID(), 1).isOk();
+    }
+
+    /** A proxy repeats a request with the number of its attempt. */
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void theCopyOfAStreamedPutGetsTheFirstOutcome(boolean hasVersions) {
+        String object = (hasVersions ? ANN.newVersionedBucket() : bucket) + "/file";
+        Supplier<S3Answer> put = () -> send(ANN.put(object).body(new byte[300_000]), call, 1);
+        S3Answer first = put.get().isOk();
+
+        put.get().isOk().hasHeader("ETag", first.header("ETag"));
+        assertThat(ANN.get(object).send().text()).hasSize(300_000);
+        ANN.put(object).body("later").send().isOk();
+        S3Answer late = put.get().isOk().hasHeader("ETag", first.header("ETag"));
+
+        if (hasVersions) {
+            late.hasHeader("x-amz-version-id", first.header("x-amz-version-id"));
+        }
+        assertThat(ANN.get(object).send().text()).isEqualTo("later");
+    }
+
+    /** Each attempt makes a data key, under which it stores the checksum. */
+    @ParameterizedTest
+    @ValueSource(ints = {1, 300_000})
+    void theCopyOfAnEncryptedPutGetsTheFirstChecksum(int size) {
+        String sse = "x-amz-server-side-encryption-customer-";
+        String checksum = "x-amz-checksum-crc64nvme";
+        IntFunction<S3Answer> put = attempt -> send(
+                ANN.put(file)
+                        .body(new byte[size])
+                        .header(sse + "algorithm", "AES256")
+                        .header(sse + "key", "A".repeat(43) + "=")
+                        .header(sse + "key-MD5", "cLyPS3KoaSFGi/joRB3OUQ=="),
+                call,
+                attempt);
+        S3Answer first = put.apply(1).isOk();
+
+        for (int attempt : new int[] {2, 1}) {
+            put.apply(attempt).hasHeader("ETag", first.header("ETag")).hasHeader(checksum, first.header(checksum));
+        }
     }
 }

@@ -117,9 +117,12 @@ public record Invocation(Call call, String key, String step) {
 
     /** Whether this is a retry, and the file keeps the outcome of an earlier attempt. */
     public CompletableFuture<Boolean> wasTried() {
-        return mayBeRetry(call.request())
-                ? earlier(newId().orElseThrow()).thenApply(Optional::isPresent)
-                : completedFuture(false);
+        return mayBeRetry(call.request()) ? hasOutcome() : completedFuture(false);
+    }
+
+    /** Whether the file keeps the outcome of an attempt. */
+    public CompletableFuture<Boolean> hasOutcome() {
+        return newId().map(own -> earlier(own).thenApply(Optional::isPresent)).orElseGet(() -> completedFuture(false));
     }
 
     /**
@@ -173,11 +176,15 @@ public record Invocation(Call call, String key, String step) {
         return send.apply(laterAttempt(call, Optional.of(attempt)).orElse(ClientRequest.ofAttempt(attempt, false)))
                 .exceptionallyCompose(Futures.recover(
                         IndeterminateException.class,
-                        doubt -> earlier(attempt)
-                                .exceptionally(unread -> Optional.empty())
-                                .thenCompose(
-                                        found -> found.map(first -> send.apply(ClientRequest.ofAttempt(first, true)))
-                                                .orElseGet(() -> failedFuture(doubt)))));
+                        doubt -> asEarlier(attempt, doubt, first -> send.apply(ClientRequest.ofAttempt(first, true)))));
+    }
+
+    /** Repeats an attempt in doubt under the id of the one whose outcome the file keeps. Fails with the doubt if there is none. */
+    public <T> CompletableFuture<T> asEarlier(
+            VersionId attempt, IndeterminateException doubt, Function<VersionId, CompletableFuture<T>> again) {
+        return earlier(attempt)
+                .exceptionally(unread -> Optional.empty())
+                .thenCompose(found -> found.map(again).orElseGet(() -> failedFuture(doubt)));
     }
 
     /** Completes with the id under which a write in doubt is repeated. */

@@ -1,6 +1,7 @@
 package io.keplerfs.gateway.s3.object;
 
 import io.keplerfs.FileInfo;
+import io.keplerfs.IndeterminateException;
 import io.keplerfs.NotFoundException;
 import io.keplerfs.Notes;
 import io.keplerfs.PutOptions;
@@ -14,9 +15,12 @@ import io.keplerfs.gateway.s3.protocol.Failures;
 import io.keplerfs.gateway.s3.protocol.S3Request;
 import io.keplerfs.gateway.s3.protocol.Tags;
 import io.keplerfs.gateway.s3.signature.ContentHashes;
+import io.keplerfs.values.VersionId;
 import java.io.InputStream;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Function;
 import java.util.function.Supplier;
 
@@ -79,11 +83,32 @@ public record NewObject(String contentType, Map<String, String> metadata, Notes 
     /** @param hashes asked after the last byte */
     public CompletableFuture<FileInfo> put(
             Call call, PutOptions conditions, InputStream content, Supplier<ContentHashes> hashes) {
-        return Invocation.of(call, PUT)
-                .namedOrRetried(addTo(conditions).withNotesAtEnd(() -> notesWith(hashes.get())))
+        Invocation invocation = Invocation.of(call, PUT);
+        AtomicReference<Notes> known = new AtomicReference<>(notes);
+        return invocation
+                .namedOrRetried(addTo(conditions).withNotesAtEnd(() -> {
+                    known.set(notesWith(hashes.get()));
+                    return known.get();
+                }))
                 .thenCompose(options -> Invocation.bucketFor(call, options.version())
                         .putAsync(call.request().key(), encryption.encrypt(content, Encryption.WHOLE), options))
+                .exceptionallyCompose(Failures.on(
+                        IndeterminateException.class,
+                        doubt -> invocation.asEarlier(doubt.version(), doubt, first -> outcomeOf(call, first, known.get())
+                                .thenCompose(file -> file.notes().tag().isEmpty()
+                                        ? CompletableFuture.failedFuture(doubt)
+                                        : CompletableFuture.completedFuture(file)))))
                 .exceptionallyCompose(explain(call));
+    }
+
+    /**
+     * Gets the outcome of another attempt for a put whose stream is used up, such as the copy that a proxy has sent. The retry has no
+     * content, so it has a condition that no object meets. The result has no tag if the version is gone and the stream was not hashed.
+     */
+    private CompletableFuture<FileInfo> outcomeOf(Call call, VersionId attempt, Notes known) {
+        PutOptions never = PutOptions.defaults().withIfTag("not " + attempt);
+        return Invocation.bucketFor(call, Optional.of(attempt))
+                .putAsync(call.request().key(), new byte[0], addTo(never).withNotes(encryption.addTo(known)).retryOf(attempt));
     }
 
     /** A put misses either its bucket, or the key that its condition names. */

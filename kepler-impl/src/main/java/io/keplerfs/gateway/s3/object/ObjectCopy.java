@@ -174,7 +174,7 @@ public final class ObjectCopy {
         Encryption encryption = shared.orElse(target.encryption());
         CompletableFuture<Written> written = call.exchange()
                 .join(0, () -> shared.isPresent() ? joinOrRewrite(encryption) : rewrite())
-                .exceptionallyCompose(Failures.on(NotFoundException.class, gone -> explain(gone, tried)));
+                .exceptionallyCompose(Failures.on(NotFoundException.class, this::explain));
         call.exchange()
                 .answerWhenDone(
                         encryption, call.onEventLoop(written).thenApply(copy -> reply(copy.file, copy.encryption)));
@@ -249,19 +249,21 @@ public final class ObjectCopy {
                 .thenApply(copy -> new Written(copy, target.encryption()));
     }
 
-    private CompletableFuture<Written> explain(NotFoundException gone, Tried tried) {
+    private CompletableFuture<Written> explain(NotFoundException gone) {
         return call.bucket()
                 .findAsync(request.key())
                 .thenCompose(present -> conditions.onlyIfPresent() && present.isEmpty()
                         ? failedFuture(Writes.nothingToMatch())
-                        : tried.rewrite ? failedFuture(missedBefore()) : CopySource.replaced(gone));
+                        : Invocation.of(call, NewObject.PUT)
+                                .hasOutcome()
+                                .thenCompose(kept -> kept ? failedFuture(missedBefore()) : CopySource.replaced(gone)));
     }
 
     private Reply reply(FileInfo copy, Encryption encryption) {
         Xml result = Xml.of("CopyObjectResult")
                 .with("LastModified", copy.modifiedAt())
                 .with("ETag", ETag.quoted(copy, call.bucketInfo()));
-        Xml whole = encryption
+        Xml whole = Writes.encryptionOf(call, copy, encryption)
                 .checksumIn(copy.notes())
                 .map(checksum -> checksum.addWithTypeTo(result))
                 .orElse(result);

@@ -36,7 +36,7 @@ public final class ObjectPuts {
     public static Reply reply(Call call, FileInfo written, Encryption encryption) {
         Reply reply = Writes.describe(call, written, encryption, Replies.ok());
         reply.headers().set("ETag", ETag.quoted(written, call.bucketInfo()));
-        encryption
+        Writes.encryptionOf(call, written, encryption)
                 .checksumIn(written.notes())
                 .ifPresent(checksum -> ObjectHeaders.describeChecksum(checksum, checksum.type(), reply.headers()));
         return reply;

@@ -12,6 +12,7 @@ import io.keplerfs.gateway.s3.call.Call;
 import io.keplerfs.gateway.s3.call.Invocation;
 import io.keplerfs.gateway.s3.checksum.ETag;
 import io.keplerfs.gateway.s3.encryption.Encryption;
+import io.keplerfs.gateway.s3.encryption.EncryptionHeaders;
 import io.keplerfs.gateway.s3.protocol.Failures;
 import io.keplerfs.gateway.s3.protocol.S3Error;
 import io.keplerfs.gateway.s3.protocol.S3Exception;
@@ -112,6 +113,13 @@ public final class Writes {
 
     public static S3Exception nothingToMatch() {
         return S3Error.NO_SUCH_KEY.because("If-Match needs an object, but the key does not exist");
+    }
+
+    /** An object that another attempt has written has the data key of that attempt. */
+    static Encryption encryptionOf(Call call, FileInfo written, Encryption own) {
+        return own instanceof Encryption.Aes && call.exchange().patience().isAnsweredFromStore()
+                ? call.context().encryptionKeys.open(written.notes(), EncryptionHeaders.ofCustomer(call.request()))
+                : own;
     }
 
     /** Adds the headers that every write of an object answers. */
