@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.keplerfs.cluster.register.value.Ledger;
 import io.keplerfs.gateway.s3.protocol.S3Error;
+import java.io.IOException;
 import java.util.UUID;
 import java.util.function.IntFunction;
 import java.util.function.Supplier;
@@ -219,5 +220,38 @@ class SdkRetriesTest {
         for (int attempt : new int[] {2, 1}) {
             put.apply(attempt).hasHeader("ETag", first.header("ETag")).hasHeader(checksum, first.header(checksum));
         }
+    }
+
+    private S3Answer createLarge(boolean expects) throws IOException {
+        String content = "x".repeat(300_000);
+        S3Client.Request put = ANN.put(file).body(content).header("If-None-Match", "*");
+        if (!expects) {
+            return send(put, call, 1);
+        }
+        put.headers("Expect", "100-continue", "amz-sdk-invocation-id", call.toString(), "amz-sdk-request", "attempt=1");
+        try (S3Client.Connection connection = ANN.connect()) {
+            S3Answer early = connection.say(put.head()).answer();
+            return early.status() == 100 ? connection.say(content).answer() : early;
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void theCopyOfAStreamedPutDoesNotFailOnItsOwnObject(boolean expects) throws IOException {
+        String etag = createLarge(expects).isOk().header("ETag");
+
+        createLarge(expects).isOk().hasHeader("ETag", etag);
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void aRefusedStreamedPutStaysRefused(boolean expects) throws IOException {
+        putLater(1);
+        createLarge(expects).isError(S3Error.PRECONDITION_FAILED);
+        ANN.delete(file).send().hasStatus(204);
+
+        createLarge(expects).isError(S3Error.PRECONDITION_FAILED);
+
+        ANN.get(file).send().isError(S3Error.NO_SUCH_KEY);
     }
 }

@@ -17,6 +17,8 @@ import io.keplerfs.base.async.Futures;
 import io.keplerfs.base.ids.EarlierAttempts;
 import io.keplerfs.base.ids.FirstOutcomes;
 import io.keplerfs.base.ids.InvocationIds;
+import io.keplerfs.gateway.s3.protocol.Failures;
+import io.keplerfs.gateway.s3.protocol.S3Exception;
 import io.keplerfs.gateway.s3.protocol.S3Request;
 import io.keplerfs.values.VersionId;
 import java.util.List;
@@ -140,6 +142,16 @@ public record Invocation(Call call, String key, String step) {
                         this,
                         found.map(write::retryOf).orElseGet(() -> write.withVersion(attempt)),
                         options -> refuse(options, refusal)));
+    }
+
+    /** As {@link #refuse}, but fails with the refusal that counts. Completes only if an earlier attempt has happened. */
+    public CompletableFuture<Boolean> refuseUnlessDone(S3Exception refusal) {
+        KeplerException own = Failures.asOutcome(refusal);
+        // The refusal of this attempt has more details, if it is of the kind of the first one.
+        return refuse(own)
+                .thenCompose(first -> first.isEmpty()
+                        ? completedFuture(true)
+                        : failedFuture(own.getClass().isInstance(first.get()) ? refusal : first.get()));
     }
 
     private CompletableFuture<Optional<KeplerException>> refuse(DeleteOptions write, KeplerException refusal) {

@@ -3,13 +3,10 @@ package io.keplerfs.gateway.s3.object;
 import static java.util.concurrent.CompletableFuture.failedFuture;
 
 import io.keplerfs.FileInfo;
-import io.keplerfs.ForbiddenException;
-import io.keplerfs.InvalidRequestException;
 import io.keplerfs.KeplerException;
 import io.keplerfs.NotFoundException;
 import io.keplerfs.Notes;
 import io.keplerfs.Piece;
-import io.keplerfs.PreconditionFailedException;
 import io.keplerfs.PutOptions;
 import io.keplerfs.gateway.s3.call.Call;
 import io.keplerfs.gateway.s3.call.Invocation;
@@ -84,7 +81,7 @@ public final class ObjectCopy {
         if (refused.error().status() >= S3Error.INTERNAL_ERROR.status()) {
             return failedFuture(tried.any() ? notRepeatable() : refused);
         }
-        KeplerException own = asOutcome(refused);
+        KeplerException own = Failures.asOutcome(refused);
         // A join that has missed its source is not the outcome of its copy, which goes on as a rewrite.
         return Invocation.of(call, JOIN)
                 .refuse(own)
@@ -93,16 +90,6 @@ public final class ObjectCopy {
                         .orElseGet(() -> CompletableFuture.completedFuture(ofJoin)))
                 .thenCompose(first ->
                         failedFuture(first.map(kept -> asAnswer(kept, refused)).orElseGet(ObjectCopy::notRepeatable)));
-    }
-
-    /** A ledger keeps only the kind of a refusal, which tells its status. */
-    private static KeplerException asOutcome(S3Exception refused) {
-        return switch (refused.error().status()) {
-            case 403 -> new ForbiddenException(refused.getMessage());
-            case 404 -> new NotFoundException(refused.getMessage());
-            case 412 -> new PreconditionFailedException(refused.getMessage());
-            default -> new InvalidRequestException(refused.getMessage());
-        };
     }
 
     /** The refusal of this attempt has more details, if it has the status of the first one. */

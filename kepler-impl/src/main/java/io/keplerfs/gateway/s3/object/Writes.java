@@ -61,13 +61,15 @@ public final class Writes {
                 || Invocation.mayBeRetry(call.request())) {
             return completedFuture(true);
         }
-        return call.bucket().findAsync(call.request().key()).thenApply(present -> {
+        // So may that of a first attempt which a proxy has sent twice. The put then goes on, and gets the first outcome.
+        Invocation put = Invocation.of(call, NewObject.PUT);
+        return call.bucket().findAsync(call.request().key()).thenCompose(present -> {
             if (present.isEmpty() && conditions.onlyIfPresent()) {
-                throw nothingToMatch();
+                return put.refuseUnlessDone(nothingToMatch());
             } else if (present.filter(object -> excludes(conditions, object)).isPresent()) {
-                throw failed(call, conditionOf(call.request()), present);
+                return put.refuseUnlessDone(failed(call, conditionOf(call.request()), present));
             }
-            return true;
+            return completedFuture(true);
         });
     }
 

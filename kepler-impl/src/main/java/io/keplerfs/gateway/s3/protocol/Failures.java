@@ -6,6 +6,7 @@ import com.google.common.base.Throwables;
 import io.keplerfs.ForbiddenException;
 import io.keplerfs.InvalidRequestException;
 import io.keplerfs.KeplerException;
+import io.keplerfs.NotFoundException;
 import io.keplerfs.PreconditionFailedException;
 import io.keplerfs.UnavailableException;
 import io.keplerfs.base.async.CompletionFailures;
@@ -74,6 +75,16 @@ public final class Failures {
         S3Exception refusal = error.because(problem.detail());
         String retryAfter = problem.headers().get("Retry-After");
         return retryAfter == null ? refusal : refusal.withHeader("Retry-After", retryAfter);
+    }
+
+    /** A ledger keeps only the kind of a refusal, which tells its status. */
+    public static KeplerException asOutcome(S3Exception refused) {
+        return switch (refused.error().status()) {
+            case 403 -> new ForbiddenException(refused.getMessage());
+            case 404 -> new NotFoundException(refused.getMessage());
+            case 412 -> new PreconditionFailedException(refused.getMessage());
+            default -> new InvalidRequestException(refused.getMessage());
+        };
     }
 
     /** The error for a request of which the store has found the bucket, but not the rest. */
