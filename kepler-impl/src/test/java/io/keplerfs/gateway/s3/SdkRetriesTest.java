@@ -254,4 +254,65 @@ class SdkRetriesTest {
 
         ANN.get(file).send().isError(S3Error.NO_SUCH_KEY);
     }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"acl", "tagging", "no tags", "retention", "legal-hold"})
+    void aChangeOfAMissingObjectDoesNotReachTheNextOne(String what) {
+        String object = ANN.newBucket("x-amz-bucket-object-lock-enabled", "true") + "/file";
+        Supplier<S3Client.Request> change = () -> switch (what) {
+            case "acl" -> ANN.put(object + "?acl").header("x-amz-acl", "bucket-owner-full-control");
+            case "tagging" -> ANN.put(object + "?tagging").body("<Tagging><TagSet/></Tagging>");
+            case "no tags" -> ANN.delete(object + "?tagging");
+            case "retention" ->
+                ANN.put(object + "?retention")
+                        .body("<Retention><Mode>GOVERNANCE</Mode>"
+                                + "<RetainUntilDate>2099-01-01T00:00:00Z</RetainUntilDate></Retention>");
+            default -> ANN.put(object + "?legal-hold").body("<LegalHold><Status>ON</Status></LegalHold>");
+        };
+        send(change.get(), call, 1).isError(S3Error.NO_SUCH_KEY);
+        ANN.put(object).header("x-amz-tagging", "a=b").body("later").send().isOk();
+
+        send(change.get(), call, 1).isError(S3Error.NO_SUCH_KEY);
+        send(change.get(), call, 2).isError(S3Error.NO_SUCH_KEY);
+
+        assertThat(ANN.get(object + "?tagging").send().text()).contains("<Key>a</Key>");
+        assertDone(send(change.get(), UUID.randomUUID(), 1));
+    }
+
+    @Test
+    void theRetryOfAChangeWhoseObjectIsGoneDoesNotDenyIt() {
+        putLater(1);
+        assertDone(send(Change.TAGS, 1));
+        ANN.delete(file).send().hasStatus(204);
+
+        send(Change.TAGS, 2).isError(S3Error.INTERNAL_ERROR);
+    }
+
+    /** Otherwise it could push the outcomes of the writers out of the file. */
+    @Test
+    void aCallerThatMayOnlyListStoresNoRefusal() {
+        String policy = """
+                {"Statement":[{"Effect":"Allow","Principal":"*","Action":"s3:%s","Resource":"arn:aws:s3:::%s"}]}""";
+        Supplier<S3Answer> untag = () -> send(ANN.withKey("", "").delete(file + "?tagging"), call, 1);
+        ANN.put(bucket + "?policy").body(policy.formatted("ListBucket", bucket)).send();
+        untag.get().isError(S3Error.NO_SUCH_KEY);
+        ANN.put(bucket + "?policy").body(policy.formatted("DeleteObjectTagging", file)).send();
+        putLater(1);
+
+        assertDone(untag.get());
+    }
+
+    @Test
+    void aCompletionThatWasRefusedForAPartStaysRefused() {
+        TestUpload upload = new TestUpload(file).put(1, new byte[1]);
+        S3Client.Request first = upload.completion();
+        upload.put(1, new byte[2]);
+        send(first, call, 1).isError(S3Error.INVALID_PART);
+        upload.put(1, new byte[1]);
+
+        send(upload.completion(), call, 1).isError(S3Error.INVALID_PART);
+
+        ANN.get(file).send().isError(S3Error.NO_SUCH_KEY);
+        send(upload.completion(), UUID.randomUUID(), 1).isOk();
+    }
 }

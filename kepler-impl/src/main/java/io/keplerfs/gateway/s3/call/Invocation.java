@@ -18,6 +18,7 @@ import io.keplerfs.base.ids.EarlierAttempts;
 import io.keplerfs.base.ids.FirstOutcomes;
 import io.keplerfs.base.ids.InvocationIds;
 import io.keplerfs.gateway.s3.protocol.Failures;
+import io.keplerfs.gateway.s3.protocol.S3Error;
 import io.keplerfs.gateway.s3.protocol.S3Exception;
 import io.keplerfs.gateway.s3.protocol.S3Request;
 import io.keplerfs.values.VersionId;
@@ -152,6 +153,13 @@ public record Invocation(Call call, String key, String step) {
                 .thenCompose(first -> first.isEmpty()
                         ? completedFuture(true)
                         : failedFuture(own.getClass().isInstance(first.get()) ? refusal : first.get()));
+    }
+
+    /** As {@link #refuseUnlessDone}, for a call that can no longer give the answer of an attempt that has happened. */
+    public <T> CompletableFuture<T> fail(S3Exception refusal) {
+        return refuseUnlessDone(refusal)
+                .thenCompose(done -> failedFuture(S3Error.INTERNAL_ERROR.because("an earlier attempt has made this"
+                        + " change, and the object has changed since. Read the object to see what it holds")));
     }
 
     private CompletableFuture<Optional<KeplerException>> refuse(DeleteOptions write, KeplerException refusal) {

@@ -22,6 +22,7 @@ import io.keplerfs.gateway.s3.protocol.Failures;
 import io.keplerfs.gateway.s3.protocol.Operation;
 import io.keplerfs.gateway.s3.protocol.Replies;
 import io.keplerfs.gateway.s3.protocol.S3Error;
+import io.keplerfs.gateway.s3.protocol.S3Exception;
 import io.keplerfs.gateway.s3.protocol.S3Request;
 import io.keplerfs.gateway.web.message.Reply;
 import io.keplerfs.text.Xml;
@@ -77,7 +78,19 @@ public final class MultipartCompletion {
                                 CompletionFailures.unwrap(failure) instanceof IndeterminateException
                                         ? failure
                                         : unread))
-                        .thenCompose(now -> now.isDone() ? repeated(chosen) : failedFuture(explain(failure))));
+                        .thenCompose(now -> now.isDone() ? repeated(chosen) : refuse(failure)));
+    }
+
+    /** A copy of a request that was refused for its parts must not complete the upload once they fit. */
+    private CompletableFuture<FileInfo> refuse(Throwable failure) {
+        return CompletionFailures.unwrap(failure) instanceof S3Exception refusal
+                        && (refusal.error() == S3Error.INVALID_PART || refusal.error() == S3Error.ENTITY_TOO_SMALL)
+                ? invocation().fail(refusal)
+                : failedFuture(explain(failure));
+    }
+
+    private Invocation invocation() {
+        return Invocation.of(call, "completion");
     }
 
     /** The upload is still open, so what is missing is the object. */
@@ -94,7 +107,7 @@ public final class MultipartCompletion {
                 .addChecksumTo(upload.notesOfObject(), checksum)
                 .withTag(chosen.etag().orElseThrow());
         List<PartChoice> choices = parts.stream().map(PartInfo::choice).toList();
-        Invocation invocation = Invocation.of(call, "completion");
+        Invocation invocation = invocation();
         return invocation
                 .namedAsKept(conditions.withNotes(notes))
                 .thenCompose(options -> RepeatedWrite.put(

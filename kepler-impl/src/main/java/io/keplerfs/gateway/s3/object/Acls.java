@@ -54,7 +54,7 @@ public final class Acls {
     public static void putOfObject(Call call) {
         BucketAccess access = BucketAccess.of(call.bucketInfo());
         call.then(
-                ObjectName.of(call).head(call.permissions()),
+                ObjectName.of(call).headForChange(call.permissions()),
                 object -> withDocument(call, document -> {
                     String owner = access.ownerOf(object.notes());
                     Acl acl = new AclReader(

@@ -9,15 +9,18 @@ import io.keplerfs.BucketSettings;
 import io.keplerfs.FileInfo;
 import io.keplerfs.FileSnapshot;
 import io.keplerfs.FileVersion;
+import io.keplerfs.ForbiddenException;
 import io.keplerfs.GetOptions;
 import io.keplerfs.NotFoundException;
 import io.keplerfs.Notes;
 import io.keplerfs.PreconditionFailedException;
+import io.keplerfs.base.async.CompletionFailures;
 import io.keplerfs.gateway.s3.bucket.BucketVersioning;
 import io.keplerfs.gateway.s3.call.Call;
 import io.keplerfs.gateway.s3.call.Invocation;
 import io.keplerfs.gateway.s3.permission.Permissions;
 import io.keplerfs.gateway.s3.protocol.Failures;
+import io.keplerfs.gateway.s3.protocol.Operation;
 import io.keplerfs.gateway.s3.protocol.S3Error;
 import io.keplerfs.gateway.s3.protocol.S3Exception;
 import io.keplerfs.gateway.web.message.Reply;
@@ -25,6 +28,7 @@ import io.keplerfs.inner.CurrentNotes;
 import io.keplerfs.inner.InnerBucket;
 import io.keplerfs.text.HttpDate;
 import io.keplerfs.values.VersionId;
+import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
@@ -88,14 +92,45 @@ public record ObjectName(Call call, BucketInfo bucket, String key, Optional<Stri
     }
 
     CompletableFuture<FileInfo> annotate(Permissions permissions, boolean overridesHold, UnaryOperator<Notes> change) {
-        return repeat(
-                1,
-                () -> head(permissions).thenCompose(seen -> {
-                    Notes notes = change.apply(seen.notes());
-                    return new Invocation(call, key, "")
-                            .onceInSteps(
-                                    cluster -> replaceNotes(cluster.bucket(bucket.name()), seen, notes, overridesHold));
-                }));
+        Supplier<CompletableFuture<FileInfo>> attempt = () -> head(permissions).thenCompose(seen -> {
+            Notes notes = change.apply(seen.notes());
+            return invocation()
+                    .onceInSteps(cluster -> replaceNotes(cluster.bucket(bucket.name()), seen, notes, overridesHold));
+        });
+        return keepRefusal(repeat(1, attempt), permissions);
+    }
+
+    /** As {@link #head}, for a call that goes on to {@link #annotate}. */
+    CompletableFuture<FileInfo> headForChange(Permissions permissions) {
+        return keepRefusal(head(permissions), permissions);
+    }
+
+    private Invocation invocation() {
+        return new Invocation(call, key, "");
+    }
+
+    /** No step of a change stores its refusal, so a copy of the request would change the next object of this name. */
+    private CompletableFuture<FileInfo> keepRefusal(CompletableFuture<FileInfo> change, Permissions permissions) {
+        return call.onEventLoop(change).exceptionallyCompose(failure -> {
+            Throwable cause = CompletionFailures.unwrap(failure);
+            Optional<S3Exception> refusal = cause instanceof NotFoundException
+                    ? Optional.of(missing())
+                    : Failures.explain(failure).filter(error -> cause instanceof ForbiddenException || isFinal(error));
+            return refusal.isPresent() && mayWrite(permissions)
+                    ? invocation().fail(refusal.get())
+                    : failedFuture(failure);
+        });
+    }
+
+    /** A denial is checked again with newer rights, and a client repeats a conflict or a failure of the node. */
+    private static boolean isFinal(S3Exception refusal) {
+        return List.of(400, 404, 405).contains(refusal.error().status());
+    }
+
+    /** A caller that may only list must not fill the ledger of a file. */
+    private static boolean mayWrite(Permissions permissions) {
+        return permissions.allowsObject(Notes.NONE)
+                || permissions.as(Operation.PUT_OBJECT).allowsObject(Notes.NONE);
     }
 
     private CompletableFuture<FileInfo> replaceNotes(Bucket files, FileInfo seen, Notes notes, boolean overridesHold) {
