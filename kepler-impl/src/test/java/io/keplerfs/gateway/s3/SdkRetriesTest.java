@@ -296,7 +296,9 @@ class SdkRetriesTest {
         Supplier<S3Answer> untag = () -> send(ANN.withKey("", "").delete(file + "?tagging"), call, 1);
         ANN.put(bucket + "?policy").body(policy.formatted("ListBucket", bucket)).send();
         untag.get().isError(S3Error.NO_SUCH_KEY);
-        ANN.put(bucket + "?policy").body(policy.formatted("DeleteObjectTagging", file)).send();
+        ANN.put(bucket + "?policy")
+                .body(policy.formatted("DeleteObjectTagging", file))
+                .send();
         putLater(1);
 
         assertDone(untag.get());

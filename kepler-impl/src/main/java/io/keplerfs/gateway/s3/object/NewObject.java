@@ -94,10 +94,13 @@ public record NewObject(String contentType, Map<String, String> metadata, Notes 
                         .putAsync(call.request().key(), encryption.encrypt(content, Encryption.WHOLE), options))
                 .exceptionallyCompose(Failures.on(
                         IndeterminateException.class,
-                        doubt -> invocation.asEarlier(doubt.version(), doubt, first -> outcomeOf(call, first, known.get())
-                                .thenCompose(file -> file.notes().tag().isEmpty()
-                                        ? CompletableFuture.failedFuture(doubt)
-                                        : CompletableFuture.completedFuture(file)))))
+                        doubt -> invocation.asEarlier(
+                                doubt.version(),
+                                doubt,
+                                first -> outcomeOf(call, first, known.get())
+                                        .thenCompose(file -> file.notes().tag().isEmpty()
+                                                ? CompletableFuture.failedFuture(doubt)
+                                                : CompletableFuture.completedFuture(file)))))
                 .exceptionallyCompose(explain(call));
     }
 
@@ -108,7 +111,10 @@ public record NewObject(String contentType, Map<String, String> metadata, Notes 
     private CompletableFuture<FileInfo> outcomeOf(Call call, VersionId attempt, Notes known) {
         PutOptions never = PutOptions.defaults().withIfTag("not " + attempt);
         return Invocation.bucketFor(call, Optional.of(attempt))
-                .putAsync(call.request().key(), new byte[0], addTo(never).withNotes(encryption.addTo(known)).retryOf(attempt));
+                .putAsync(
+                        call.request().key(),
+                        new byte[0],
+                        addTo(never).withNotes(encryption.addTo(known)).retryOf(attempt));
     }
 
     /** A put misses either its bucket, or the key that its condition names. */

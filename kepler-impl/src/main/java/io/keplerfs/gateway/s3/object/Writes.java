@@ -61,7 +61,8 @@ public final class Writes {
                 || Invocation.mayBeRetry(call.request())) {
             return completedFuture(true);
         }
-        // So may that of a first attempt which a proxy has sent twice. The put then goes on, and gets the first outcome.
+        // So may that of a first attempt which a proxy has sent twice. The put then goes on, and gets the first
+        // outcome.
         Invocation put = Invocation.of(call, NewObject.PUT);
         return call.bucket().findAsync(call.request().key()).thenCompose(present -> {
             if (present.isEmpty() && conditions.onlyIfPresent()) {
