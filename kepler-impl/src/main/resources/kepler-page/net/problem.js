@@ -52,18 +52,14 @@ export class Problem extends Error {
 
   static async of(response) {
     const { status, headers } = response;
-    const retryAfterMillis = Number(headers.get('Retry-After')) * 1000 || 0;
     const isJson = headers.get('Content-Type')?.startsWith('application/problem+json');
     const body = isJson ? await response.json().catch(() => null) : null;
-    if (body?.type === 'urn:keplerfs:proxied:indeterminate') {
-      return new Problem(status === 507 ? 'no-space' : 'indeterminate', body, retryAfterMillis);
-    }
     // Only a node can say that nothing was changed. A proxy may have passed the request on.
     if (String(body?.type).startsWith('urn:keplerfs:problem:')) {
       if (status === 504 && OVERTAKEN.test(body.detail)) {
         return Object.assign(new Problem('precondition-failed', body), { wasOvertaken: true });
       }
-      return new Problem(body.type.split(':').pop(), body, retryAfterMillis);
+      return new Problem(body.type.split(':').pop(), body, Number(headers.get('Retry-After')) * 1000 || 0);
     }
     const detail = `A proxy answered with status ${status}. A change may have happened all the same. Ask whoever runs it`;
     return new Problem([502, 503, 504].includes(status) ? 'unreachable' : 'proxy', { detail });

@@ -35,8 +35,7 @@ import org.jspecify.annotations.Nullable;
  * <p>All attempts share one deadline, with two exceptions. Each attempt at a long upload has the whole timeout. And a gateway that stays
  * silent, or accepts no connection, may use up the timeout before it is known to have failed, so the next one gets it anew.
  *
- * <p>After the response to a write was lost, the call can no longer fail with "nothing was changed". A 503 or 507 through a proxy counts
- * as such a loss, because the proxy may have sent the write to another node before.
+ * <p>After the response to a write was lost, the call can no longer fail with "nothing was changed".
  */
 final class FailoverCall<T> {
     private static final int UNAVAILABLE = 503;
@@ -218,7 +217,7 @@ final class FailoverCall<T> {
         }
         mayHaveHappened |=
                 request.write().isPresent() && attempt.mayHaveArrived() && problem.leavesOpen(response.code());
-        if (mayHaveHappened && !problem.coversAllCopies()) {
+        if (mayHaveHappened && !problem.fromGateway()) {
             boolean repeats = refusal instanceof UnavailableException && request.repeatable() && request.canSendAgain();
             moveOnOrThrow(refusal instanceof InvalidRequestException ? inDoubt(refusal) : refusal, true, repeats);
             return;

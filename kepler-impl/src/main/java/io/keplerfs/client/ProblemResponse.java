@@ -38,9 +38,6 @@ record ProblemResponse(boolean fromGateway, String type, String detail) {
 
     private static final int MAX_RETRY_SECONDS = 3600;
     private static final String TYPE_PREFIX = "urn:keplerfs:problem:";
-    /** The whole type of a node's 503 or 507 for a change that a proxy has passed on, and may have sent to another node before. */
-    private static final String PROXIED = "urn:keplerfs:proxied:indeterminate";
-
     private static final String NOT_FROM_A_NODE = "a proxy or another server has answered in place of KeplerFS";
     private static final String S3_PORT = "s3-port";
     private static final String FROM_S3 =
@@ -75,15 +72,11 @@ record ProblemResponse(boolean fromGateway, String type, String detail) {
      * Only these statuses say that it has refused the head or the size of the request, which it does before it passes all of it on.
      */
     boolean leavesOpen(int status) {
-        return switch (status) {
-            case 401, 407, 411, 413, 414, 417, 421, 431 -> false;
-            default -> !coversAllCopies();
-        };
-    }
-
-    /** Whether a gateway has answered for the request, and not only for the copy that it has got. */
-    boolean coversAllCopies() {
-        return fromGateway && !type.equals(PROXIED);
+        return !fromGateway
+                && switch (status) {
+                    case 401, 407, 411, 413, 414, 417, 421, 431 -> false;
+                    default -> true;
+                };
     }
 
     /** The exception for the caller. */
@@ -105,10 +98,7 @@ record ProblemResponse(boolean fromGateway, String type, String detail) {
                 (header, field) -> AccessJson.text(error, field).ifPresent(value -> alone.header(header, value)));
         String type = AccessJson.required(error, "type").replace(TYPE_PREFIX, "");
         String detail = AccessJson.required(error, "detail");
-        KeplerException failure = new ProblemResponse(true, type, detail).outcome(request, alone.build(), detail);
-        return type.equals(PROXIED)
-                ? new IndeterminateException(detail, request.write().orElseThrow(), failure)
-                : failure;
+        return new ProblemResponse(true, type, detail).outcome(request, alone.build(), detail);
     }
 
     /** Whether the gateway has no such call. One of a newer release may have it. */
@@ -194,9 +184,7 @@ record ProblemResponse(boolean fromGateway, String type, String detail) {
             String detail = problem.has("detail") ? problem.get("detail").getAsString() : "";
             return type.startsWith(TYPE_PREFIX)
                     ? new ProblemResponse(true, type.substring(TYPE_PREFIX.length()), detail)
-                    : type.equals(PROXIED)
-                            ? new ProblemResponse(true, type, detail)
-                            : new ProblemResponse(false, "", detail);
+                    : new ProblemResponse(false, "", detail);
         } catch (IOException | JsonParseException | IllegalStateException | UnsupportedOperationException unreadable) {
             // A gateway writes the type first, so a problem that is cut off still tells its author.
             return new ProblemResponse(

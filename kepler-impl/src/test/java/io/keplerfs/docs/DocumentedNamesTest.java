@@ -33,7 +33,6 @@ class DocumentedNamesTest {
             "ETag",
             "Expect",
             "Forwarded",
-            "Via",
             "BadDigest",
             "ChainedTransactionManager",
             "CopyObject",

@@ -41,7 +41,7 @@ final class BulkAnswer {
 
     /** Adds the result of the next of the exchange's items. */
     void add(JsonObject result, Optional<KeplerException> failure) {
-        Optional<Problem> problem = failure.map(ExceptionMapper::known).map(exchange::forClient);
+        Optional<Problem> problem = failure.map(ExceptionMapper::known);
         if (problem.isPresent()) {
             result.add("error", error(problem.get()));
             failed++;

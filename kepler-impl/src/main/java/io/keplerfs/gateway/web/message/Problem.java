@@ -24,10 +24,6 @@ public record Problem(
         Map<String, String> headers,
         Map<String, String> fields) {
     private static final String TYPE_PREFIX = "urn:keplerfs:problem:";
-
-    /** This type has another prefix, so a client that does not know it takes the answer for that of a proxy, which promises nothing. */
-    private static final String PROXIED = "urn:keplerfs:proxied:indeterminate";
-
     private static final String CONTENT_TYPE = "application/problem+json";
 
     public Problem(HttpResponseStatus status, String type, String title, String detail) {
@@ -70,19 +66,6 @@ public record Problem(
         return new Problem(status, "not-supported", "Not supported", detail);
     }
 
-    /**
-     * The answer to a change that a proxy has passed on. No ledger keeps that a request was unavailable, and the proxy may have sent it to
-     * another node before. Status and headers stay, because another node may still succeed.
-     */
-    public Problem behindProxy() {
-        if (!status.equals(HttpResponseStatus.SERVICE_UNAVAILABLE)
-                && !status.equals(HttpResponseStatus.INSUFFICIENT_STORAGE)) {
-            return this;
-        }
-        String doubt = detail + ". That holds only for this node. The proxy may have sent the request to another one";
-        return new Problem(status, PROXIED, "It may have happened", doubt, headers, fields);
-    }
-
     public Problem withHeader(String name, String value) {
         return new Problem(status, type, title, detail, with(headers, name, value), fields);
     }
@@ -93,7 +76,7 @@ public record Problem(
 
     public JsonObject toJson() {
         JsonObject json = new JsonObject();
-        json.addProperty("type", type.equals(PROXIED) ? type : TYPE_PREFIX + type);
+        json.addProperty("type", TYPE_PREFIX + type);
         json.addProperty("title", title);
         json.addProperty("status", status.code());
         json.addProperty("detail", status.code() < 500 ? Excerpt.ofMessage(detail) : detail);

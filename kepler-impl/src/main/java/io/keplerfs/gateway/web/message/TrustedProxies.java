@@ -43,11 +43,6 @@ public record TrustedProxies(List<AddressRange> ranges) {
         return new TrustedProxies(ranges.stream().map(AddressRange::parseHosts).toList());
     }
 
-    /** Whether a request says that a proxy has passed it on. Any client can say that, so it must grant nothing. */
-    public static boolean isProxied(HttpHeaders headers) {
-        return headers.contains("Via") || HEADERS.stream().anyMatch(headers::contains);
-    }
-
     /** Whether a range has all addresses of IPv4 or of IPv6. */
     public boolean trustsEverybody() {
         return ranges.stream().anyMatch(range -> range.fixedBits() == 0);
