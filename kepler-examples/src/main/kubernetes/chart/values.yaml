@@ -43,7 +43,7 @@ ingress:
   s3Host: ""
   className: ""
   tlsSecretName: "" # A Secret with a certificate for these hosts.
-  # The chart tells ingress-nginx to pass large files, and to call the pods with HTTPS if they have TLS.
+  # The chart tells ingress-nginx to pass large files, to repeat no request, and to call the pods with HTTPS if they have TLS.
   # Other controllers need their own annotations for that.
   annotations: {}
 

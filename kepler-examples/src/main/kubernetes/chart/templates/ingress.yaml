@@ -1,7 +1,7 @@
 {{- $name := include "kepler.name" . }}
 {{- with .Values.ingress }}
 {{- if or .host .s3Host }}
-{{- $nginx := dict "proxy-body-size" "0" "proxy-request-buffering" "off" "proxy-buffer-size" "32k" "backend-protocol" (empty $.Values.tls.secretName | ternary "HTTP" "HTTPS") }}
+{{- $nginx := dict "proxy-body-size" "0" "proxy-request-buffering" "off" "proxy-buffer-size" "32k" "proxy-next-upstream" "off" "backend-protocol" (empty $.Values.tls.secretName | ternary "HTTP" "HTTPS") }}
 {{- $annotations := deepCopy .annotations }}
 {{- range $key, $value := $nginx }}
   {{- $annotations = merge $annotations (dict (print "nginx.ingress.kubernetes.io/" $key) $value) }}

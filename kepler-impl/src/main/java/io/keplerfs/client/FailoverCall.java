@@ -35,7 +35,7 @@ import org.jspecify.annotations.Nullable;
  * <p>All attempts share one deadline, with two exceptions. Each attempt at a long upload has the whole timeout. And a gateway that stays
  * silent, or accepts no connection, may use up the timeout before it is known to have failed, so the next one gets it anew.
  *
- * <p>After the response to a write was lost, the call can no longer fail with "nothing was changed".
+ * <p>After the response to a write was lost, here or at a proxy that tells so, the call can no longer fail with "nothing was changed".
  */
 final class FailoverCall<T> {
     private static final int UNAVAILABLE = 503;
@@ -215,8 +215,9 @@ final class FailoverCall<T> {
         } else {
             selector.answered(attempt.gateway());
         }
-        mayHaveHappened |=
-                request.write().isPresent() && attempt.mayHaveArrived() && problem.leavesOpen(response.code());
+        mayHaveHappened |= request.write().isPresent()
+                && attempt.mayHaveArrived()
+                && (problem.leavesOpen(response.code()) || ProblemResponse.wasRepeatedByProxy(response));
         if (mayHaveHappened && !problem.fromGateway()) {
             boolean repeats = refusal instanceof UnavailableException && request.repeatable() && request.canSendAgain();
             moveOnOrThrow(refusal instanceof InvalidRequestException ? inDoubt(refusal) : refusal, true, repeats);

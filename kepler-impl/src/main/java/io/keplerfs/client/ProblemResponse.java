@@ -21,6 +21,7 @@ import java.time.Duration;
 import java.util.OptionalLong;
 import java.util.Set;
 import okhttp3.Request;
+import java.util.regex.Pattern;
 import okhttp3.Response;
 
 /**
@@ -43,7 +44,17 @@ record ProblemResponse(boolean fromGateway, String type, String detail) {
     private static final String FROM_S3 =
             "the address is an S3 endpoint. This client needs the HTTP port of a node (HTTP_PORT, httpPort)";
     private static final Set<Integer> BLOCKED_ROUTE = Set.of(403, 404, 405);
+    private static final Pattern EARLIER_BYTES = Pattern.compile("[1-9][0-9]* ?[,:]");
+
     private static final ProblemResponse FOREIGN = new ProblemResponse(false, "", "");
+
+    /**
+     * Whether a proxy has sent the request to another node before the one that has answered. Its header lists the bytes that each node has
+     * got, as in {@code 0, 312, 0}. A node that was not reached has 0, and nginx has yet to count the last one.
+     */
+    static boolean wasRepeatedByProxy(Response response) {
+        return response.headers("X-Kepler-Upstream-Bytes").stream().anyMatch(EARLIER_BYTES.asPredicate());
+    }
 
     /** Reads and closes the response. */
     static ProblemResponse read(Response response) {

@@ -51,6 +51,12 @@ record Nginx(Process process) implements AutoCloseable {
      */
     static Nginx asDocumented(Path home, int port, int node, boolean nodeHasTls)
             throws IOException, InterruptedException {
+        return asDocumented(home, port, node, FreePorts.next(), nodeHasTls);
+    }
+
+    /** The same with the port of a second node. */
+    static Nginx asDocumented(Path home, int port, int node, int second, boolean nodeHasTls)
+            throws IOException, InterruptedException {
         makeCertificate(home, "files");
         return start(
                 home,
@@ -61,7 +67,7 @@ record Nginx(Process process) implements AutoCloseable {
                         .replace("nodes-ca.crt", nodeHasTls ? "nodes-ca.crt" : "files.crt")
                         .replace("10.0.0.1:3000", "127.0.0.1:" + FreePorts.next())
                         .replace("10.0.0.2:3000", "127.0.0.1:" + node)
-                        .replace("10.0.0.3:3000", "127.0.0.1:" + FreePorts.next())
+                        .replace("10.0.0.3:3000", "127.0.0.1:" + second)
                         .replace("listen 443", "listen 127.0.0.1:" + port)
                         .replace("/var/log/nginx", home.toString())
                         .replace("/etc/nginx", home.toString()));

@@ -5,7 +5,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import com.sun.net.httpserver.HttpServer;
 import io.keplerfs.Bucket;
+import io.keplerfs.IndeterminateException;
+import io.keplerfs.UnavailableException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.util.concurrent.atomic.AtomicBoolean;
 import io.keplerfs.Credentials;
 import io.keplerfs.ForbiddenException;
 import io.keplerfs.KeplerCluster;
@@ -130,6 +136,42 @@ class NginxIT {
         KeplerOptions.Builder options = KeplerOptions.local("node-a", home.resolve("data"))
                 .httpTls(home.resolve("nodes-ca.crt"), home.resolve("nodes-ca.key"));
         running.add(Nginx.asDocumented(home, port, startNode(options, List.of(SECRET)), true));
+    }
+
+    /** Stands for a node in an outage. It dies after it has read a write if the flag is set, and clears that. */
+    private int startUnavailableNode(AtomicBoolean diesNext) throws IOException {
+        HttpServer node = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
+        node.createContext("/", exchange -> {
+            try (exchange) {
+                if (!exchange.getRequestMethod().equals("DELETE") || !diesNext.getAndSet(false)) {
+                    byte[] problem = "{\"type\":\"urn:keplerfs:problem:unavailable\",\"detail\":\"outage\"}".getBytes(UTF_8);
+                    exchange.getResponseHeaders().add("Content-Type", "application/problem+json");
+                    exchange.getResponseHeaders().add("Connection", "close");
+                    exchange.sendResponseHeaders(503, problem.length);
+                    exchange.getResponseBody().write(problem);
+                }
+            }
+        });
+        node.start();
+        running.add(() -> node.stop(0));
+        return node.getAddress().getPort();
+    }
+
+    @Test
+    void anUnavailableWriteIsIndeterminateOnlyIfAnotherNodeHasGotIt() throws Exception {
+        AtomicBoolean diesNext = new AtomicBoolean();
+        running.add(Nginx.asDocumented(home, port, startUnavailableNode(diesNext), startUnavailableNode(diesNext), false));
+        try (KeplerCluster remote = KeplerCluster.connect(
+                "https://127.0.0.1:" + port, Credentials.NONE.trusting(home.resolve("files.crt")))) {
+            Bucket box = remote.bucket("box");
+            for (int firstNode = 0; firstNode < 3; firstNode++) {
+                assertThatThrownBy(() -> box.delete("a")).isInstanceOf(UnavailableException.class);
+            }
+
+            diesNext.set(true);
+
+            assertThatThrownBy(() -> box.delete("a")).isInstanceOf(IndeterminateException.class);
+        }
     }
 
     @Test

@@ -196,6 +196,10 @@ class ChartIT {
                         .field(NGINX + "proxy-body-size")
                         .value())
                 .isEqualTo("0");
+        assertThat(ingress.at("metadata.annotations")
+                        .field(NGINX + "proxy-next-upstream")
+                        .value())
+                .isEqualTo("off");
     }
 
     /** https://github.com/minio/minio/issues/13236 and https://github.com/helm/charts/pull/20896 */
