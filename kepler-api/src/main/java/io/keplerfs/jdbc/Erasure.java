@@ -28,7 +28,8 @@ import java.util.function.Predicate;
  *
  * <pre>
  * in the bucket, and newer than the order  it stays
- * a row names its key                      the order waits for it, unless a later upload has replaced the copy that is in the trash
+ * an earlier pass has spared its key       it is spared again
+ * a row names its key                      it is spared, unless a later upload has replaced the copy that is in the trash
  * under a hold                             the order waits for it
  * current in the bucket                    it moves to the trash, because a transaction that is still open may give it a row
  * its key has changed within "after"       the order waits for it
@@ -37,10 +38,11 @@ import java.util.function.Predicate;
  *
  * <p>Then it deletes the {@link Variants} there whose originals are no longer in the bucket.
  *
- * <p>No query tells a row that is kept on purpose from one that a soft delete hides. So the order waits for both, until an operator confirms
- * a sweep after a pass has reported their files.
+ * <p>No query tells a row that is kept on purpose from one that a soft delete hides. So a spared file keeps the order open, and is reported.
+ * The order never erases it, because its row may go months later by mistake. It is left to the ordinary sweep, or to a later order.
  *
- * <p>Only a <i>confirmed</i> order acts: it is committed, of the query of this sweep or a narrower one, and its files were not restored by hand. Others are reported.
+ * <p>Only a <i>confirmed</i> order acts: it is committed, of the query of this sweep or a narrower one, not {@linkplain ErasureOrder#isInert
+ * inert}, and its files were not restored by hand. Others are reported.
  *
  * <p>A copy in the trash has the time of its move, which does not tell when its file was written. So no sweep moves a file that a committed
  * order {@linkplain #awaits awaits}, and a later upload cannot get into the trash while the order would take it from there.
@@ -51,7 +53,7 @@ final class Erasure {
 
     private final SweepSettings settings;
     private final ErasureOrder order;
-    private final Predicate<String> scope;
+    private final ErasureOrder.Scope scope;
     private final UploadTrash places;
     private final SweepTally tally;
     private final Sweep.Claim claim;
@@ -60,7 +62,6 @@ final class Erasure {
     private final boolean isDryRun;
     private final boolean isRestored;
     private final boolean isConfirmed;
-    private final boolean waitsForRows;
     private final Set<String> erased = new TreeSet<>();
     private final Set<String> held = new TreeSet<>();
     private final Set<String> spared = new TreeSet<>();
@@ -74,7 +75,7 @@ final class Erasure {
             SweepTally tally,
             Sweep.Claim claim,
             SweepTime now,
-            Sweep.Kind kind)
+            boolean isDryRun)
             throws KeplerException {
         this.settings = settings;
         this.order = order;
@@ -84,15 +85,16 @@ final class Erasure {
         this.claim = claim;
         this.now = now;
         this.orderMillis = order.clusterMillis(creations);
-        this.isDryRun = kind == Sweep.Kind.DRY_RUN;
+        this.isDryRun = isDryRun;
         this.isRestored = order.hasLostItsTimes(creations);
-        this.isConfirmed = order.isCommitted() && order.isOfQuery(settings) && !isRestored;
-        this.waitsForRows = !(kind == Sweep.Kind.CONFIRMED && isConfirmed && order.isNarrowed());
+        this.isConfirmed = order.isCommitted() && order.isOfQuery(settings) && !isRestored && !order.isInert();
     }
 
     /** An order of another query acts again when that query returns, so it keeps later uploads out of the trash meanwhile. */
     boolean awaits(FileInfo file) throws KeplerException {
-        return scope.test(file.key()) && (isConfirmed || (order.isCommitted() && isLater(file)));
+        return !order.isInert()
+                && scope.erasable().test(file.key())
+                && (isConfirmed || (order.isCommitted() && isLater(file)));
     }
 
     /**
@@ -113,6 +115,7 @@ final class Erasure {
                 walk(bucket, order.targetFolder(), keys);
             }
             left.removeIf(key -> isRepeated(key, erasures));
+            spared.retainAll(left);
             if (isConfirmed && !isDryRun) {
                 eraseVariants();
             }
@@ -156,11 +159,12 @@ final class Erasure {
 
     /** An unconfirmed order ends when it makes no difference any more. No transaction lasts longer than an upload may wait for its row. */
     private void conclude() throws KeplerException {
-        if (left.isEmpty() && (isConfirmed || !isYoung(order.file()))) {
+        if (left.isEmpty() && (isConfirmed || order.isInert() || !isYoung(order.file()))) {
             close();
         } else if (isConfirmed && !isDryRun) {
-            order.narrowTo(settings, left);
+            order.narrowTo(settings, left, spared);
         } else if (!isConfirmed
+                && !order.isInert()
                 && !left.isEmpty()
                 && !SweepState.isRecent(order.time(), SweepState.MINUTE, now.date())) {
             tally.add(Count.UNCONFIRMED_ERASURES, order.target());
@@ -193,7 +197,7 @@ final class Erasure {
                     erase(bucket, ofOneKey, keys);
                     ofOneKey.clear();
                 }
-                if (scope.test(key)) {
+                if (scope.erasable().test(key) || scope.spared().test(key)) {
                     ofOneKey.add(version);
                 }
             }
@@ -207,7 +211,7 @@ final class Erasure {
             return;
         }
         String key = versions.get(0).file().key();
-        boolean isNeeded = isNeeded(key, keys);
+        boolean isSpared = scope.spared().test(key) || isNeeded(key, keys);
         boolean isInTrash = bucket.name().equals(places.trash.name());
         List<FileVersion> covered = new ArrayList<>();
         for (FileVersion version : versions) {
@@ -215,8 +219,8 @@ final class Erasure {
                 covered.add(version);
             }
         }
-        if (isNeeded) {
-            if (waitsForRows && !covered.stream().allMatch(FileVersion::marker)) {
+        if (isSpared) {
+            if (!covered.stream().allMatch(FileVersion::marker)) {
                 spare(key);
             }
             return;
@@ -257,7 +261,7 @@ final class Erasure {
 
     private void spare(String key) {
         left.add(key);
-        if (isConfirmed) {
+        if (isConfirmed || order.isInert()) {
             spared.add(key);
         }
     }

@@ -19,6 +19,7 @@ import java.util.Collection;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.Set;
 import java.util.function.Predicate;
 
 /**
@@ -30,7 +31,9 @@ import java.util.function.Predicate;
  * unconfirmed  stored before the transaction ends. It erases nothing, and a rollback deletes it
  * committed    the note "committed" has the end of the transaction, in milliseconds since 1970 by the clock of a node. The note
  *              "committed-in-cluster" has it in the time of the cluster, which counts until the bucket is made anew
- * narrowed     a pass has left files, whose keys are the content, as one piece of KeysInUse. The order covers no others any more
+ * narrowed     a pass has left files, whose keys are the content, as one piece of KeysInUse. The order covers no others any more.
+ *              The key of a spared file is there with a NUL before it, and the note "spared" counts those keys
+ * inert        narrowed to spared files only. It erases nothing, and stays until they have gone or a later order names them
  * </pre>
  */
 record ErasureOrder(FileInfo file) {
@@ -39,6 +42,8 @@ record ErasureOrder(FileInfo file) {
     private static final String BUCKET = "bucket";
     private static final String COMMITTED = "committed";
     private static final String COMMITTED_IN_CLUSTER = "committed-in-cluster";
+    private static final String SPARED = "spared";
+    private static final String MARK_OF_SPARED = "\0";
 
     /** Orders for one target can have the same time, and each needs its own file. */
     private static final int MOST_AT_ONCE = 100;
@@ -51,6 +56,9 @@ record ErasureOrder(FileInfo file) {
                     settings.cluster().bucketInfo(settings.path().trash()).createdAt());
         }
     }
+
+    /** The keys that an order may still erase, and those that it only reports, because a pass has found a row for them. */
+    record Scope(Predicate<String> erasable, Predicate<String> spared) {}
 
     /** @throws IllegalArgumentException if the target is not below the path */
     static ErasureOrder store(SweepSettings settings, String target, Instant now) throws KeplerException {
@@ -148,15 +156,23 @@ record ErasureOrder(FileInfo file) {
                 .put(file.key(), new byte[0], PutOptions.defaults().withNotes(notes));
     }
 
-    /** An order that was written again since its listing stays as it is. */
-    void narrowTo(SweepSettings settings, Collection<String> keys) throws KeplerException {
-        byte[] content = KeysInUse.of(keys).toPieces(keys.size()).get(0);
+    /**
+     * An order that was written again since its listing stays as it is.
+     *
+     * @param spared some of the keys
+     */
+    void narrowTo(SweepSettings settings, Collection<String> keys, Set<String> spared) throws KeplerException {
+        List<String> marked = keys.stream()
+                .map(key -> spared.contains(key) ? MARK_OF_SPARED + key : key)
+                .toList();
+        byte[] content = KeysInUse.of(marked).toPieces(keys.size()).get(0);
         try {
-            if (content.length != file.sizeBytes()) {
+            if (content.length != file.sizeBytes() || spared.size() != SweepState.number(file.notes(), SPARED)) {
                 String creation = creationOfBucket(settings);
+                Notes counted = file.notes().with(SPARED, Integer.toString(spared.size()));
                 Notes notes = note(BUCKET).equals(creation)
-                        ? file.notes()
-                        : file.notes().with(BUCKET, creation).without(COMMITTED_IN_CLUSTER);
+                        ? counted
+                        : counted.with(BUCKET, creation).without(COMMITTED_IN_CLUSTER);
                 var unused = trash(settings)
                         .put(
                                 file.key(),
@@ -178,11 +194,15 @@ record ErasureOrder(FileInfo file) {
     }
 
     /** Reads which keys the order still covers. */
-    Predicate<String> loadScope(SweepSettings settings) throws KeplerException {
+    Scope loadScope(SweepSettings settings) throws KeplerException {
+        if (!isNarrowed()) {
+            return new Scope(this::names, key -> false);
+        }
         try {
-            return isNarrowed() ? KeysInUse.ofPiece(trash(settings).get(file.key()))::contains : this::names;
+            KeysInUse left = KeysInUse.ofPiece(trash(settings).get(file.key()));
+            return new Scope(left::contains, key -> left.contains(MARK_OF_SPARED + key));
         } catch (NotFoundException completed) {
-            return key -> false;
+            return new Scope(key -> false, key -> false);
         }
     }
 
@@ -199,6 +219,10 @@ record ErasureOrder(FileInfo file) {
         return key.equals(target()) || key.startsWith(targetFolder());
     }
 
+    boolean overlaps(ErasureOrder other) {
+        return names(other.target()) || other.names(target());
+    }
+
     boolean isCommitted() {
         return file.notes().pairs().containsKey(COMMITTED);
     }
@@ -209,6 +233,10 @@ record ErasureOrder(FileInfo file) {
 
     boolean isNarrowed() {
         return file.sizeBytes() > 0;
+    }
+
+    boolean isInert() {
+        return isNarrowed() && file.sizeBytes() == SweepState.number(file.notes(), SPARED) * Long.BYTES;
     }
 
     /** The order spares what was written later. */
@@ -226,6 +254,6 @@ record ErasureOrder(FileInfo file) {
 
     /** Whether a pass can get further than the last one, because the order is new, or the files that it has left are no longer young. */
     boolean isDue(Duration after, Instant now) {
-        return isCommitted() && !(isNarrowed() && SweepState.isRecent(file.modifiedAt(), after, now));
+        return isCommitted() && !isInert() && !(isNarrowed() && SweepState.isRecent(file.modifiedAt(), after, now));
     }
 }

@@ -173,9 +173,14 @@ final class Sweep {
             return orders;
         }
         ErasureOrder.Creations creations = ErasureOrder.Creations.read(settings);
+        // Inert orders pile up over the years, so a pass reads only those that another order may repeat.
+        List<ErasureOrder> active =
+                orders.stream().filter(order -> !order.isInert()).toList();
         for (ErasureOrder order : orders) {
-            erasures.add(new Erasure(settings, order, creations, tally, claim, now, kind));
-            claim.keep(false);
+            if (kind.isWholeSweep() || !order.isInert() || active.stream().anyMatch(order::overlaps)) {
+                erasures.add(new Erasure(settings, order, creations, tally, claim, now, kind == Kind.DRY_RUN));
+                claim.keep(false);
+            }
         }
         return orders;
     }

@@ -180,8 +180,8 @@ public final class SweepReport {
     }
 
     /**
-     * How many files an erasure has left because rows still name them, as after a soft delete. It stays open until those rows have gone, or
-     * until a sweep is {@linkplain UploadSweeper#confirm confirmed}.
+     * How many files an erasure has left because rows named them, as after a soft delete. It stays open while they are in the bucket or the
+     * trash, and does not erase them. Delete their rows for good, and {@linkplain UploadSweeper#erase repeat} it.
      */
     public long spared() {
         return count(Count.SPARED);
@@ -194,7 +194,7 @@ public final class SweepReport {
 
     /**
      * How many erasures are not complete. Each waits for the commit of its transaction, for its turn, for its files' time in the trash, for a
-     * hold, or for the rows of {@linkplain #spared() spared} files.
+     * hold, or for its {@linkplain #spared() spared} files to go.
      */
     public long openErasures() {
         return count(Count.OPEN_ERASURES);

@@ -338,9 +338,10 @@ final class SweepSchedule {
         if (report.spared() > 0) {
             log.log(
                     Level.WARNING,
-                    "rows still name " + report.spared() + " files of " + path
-                            + ", so their erasure stays open. A soft delete leaves its row, so delete those rows for good, or clear"
-                            + " their keys. If the files must stay, confirm a sweep, as docs/java/uploads.md shows. The first are "
+                    "erasures have spared " + report.spared() + " files of " + path
+                            + " because rows named them, and stay open. A soft delete leaves its row, so delete those rows for good or clear"
+                            + " their keys, and call erase again. If the files must stay, withdraw the order, as docs/java/uploads.md shows."
+                            + " The first are "
                             + firstOf(report.sparedKeys()));
         }
         if (!report.unconfirmedErasures().isEmpty()) {

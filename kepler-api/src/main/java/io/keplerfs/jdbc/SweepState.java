@@ -138,8 +138,10 @@ record SweepState(
             counts.put(
                     what,
                     switch (what) {
-                        case HELD, SPARED, UNCONFIRMED_ERASURES ->
+                        case HELD, UNCONFIRMED_ERASURES ->
                             (isErasure && pass.problem().isEmpty() ? pass : sweep).count(what);
+                        // A pass skips the inert orders, so only a sweep can lower this count.
+                        case SPARED -> Math.max(sweep.count(what), pass.count(what));
                         case RESTORED, ERASED -> sweep.count(what) + pass.count(what);
                         case TRASH_FILES, TRASH_BYTES, ASKED_FOR, OPEN_ERASURES ->
                             (pass.problem().isEmpty() ? pass : sweep).count(what);

@@ -317,8 +317,7 @@ public final class UploadSweeper implements AutoCloseable {
 
     /**
      * As {@link #sweep}, but it moves the {@linkplain SweepReport#unclaimed() unclaimed} files too, and it also acts if there is no key, or
-     * if most files are unused. Erasures no longer wait for the files that they have reported as {@linkplain SweepReport#spared() spared}.
-     * Call it after a {@link #dryRun} has shown that this is right.
+     * if most files are unused. Call it after a {@link #dryRun} has shown that this is right.
      * It counts for this one sweep, which reads the keys anew.
      */
     public SweepReport confirm() throws KeplerException, InterruptedException {
@@ -333,7 +332,7 @@ public final class UploadSweeper implements AutoCloseable {
      *
      * <p>A transaction that is still open may give a file a row. So each file moves to the trash now, and a started sweeper or a later sweep
      * with the same query erases it once it has been there for {@link #withAfter after}. A file that a row still names is
-     * {@linkplain SweepReport#spared() spared}, and keeps the erasure open.
+     * {@linkplain SweepReport#spared() spared}, and keeps the erasure open. Call this method again when that row has gone.
      *
      * @param keyOrFolder a key, or a folder such as {@code documents/42/}, whose closing slash may be left out
      * @return what has happened. The erasure is complete if there is no {@linkplain SweepReport#problem() problem} and no {@linkplain

@@ -395,6 +395,7 @@ class UploadsPropertyTest {
             await().until(() -> sweeper.sweep().sparedKeys().equals(List.of(named)));
             assertThat(files.exists(named)).isTrue();
             sql.update("UPDATE document SET file_key = 'documents/elsewhere'");
+            kepler.erase(files, "documents/3/");
             await().until(() -> sweeper.sweep().openErasures() == 0);
             assertThat(files.stream("").map(file -> file.key()))
                     .containsExactly(ofOtherTable.get(0), ofOtherTable.get(1));

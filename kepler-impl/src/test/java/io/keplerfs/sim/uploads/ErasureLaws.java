@@ -3,10 +3,12 @@ package io.keplerfs.sim.uploads;
 import com.google.common.collect.Multiset;
 import com.google.common.collect.TreeMultiset;
 import io.keplerfs.Bucket;
+import io.keplerfs.FileInfo;
 import io.keplerfs.KeplerCluster;
 import io.keplerfs.KeplerException;
 import io.keplerfs.inner.UploadPath;
 import io.keplerfs.inner.Variants;
+import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
 import java.util.Optional;
@@ -74,6 +76,21 @@ final class ErasureLaws {
         return UploadLaws.list(cluster.bucket(UploadLaws.TRASH), ORDERS).values().stream()
                 .map(order -> order.notes().pairs().get("target"))
                 .toList();
+    }
+
+    /** As {@link #openOrders}, without those that have only spared files, and whose folder still has a row. */
+    static List<String> ordersThatMustEnd(KeplerCluster cluster, Set<String> keysOfRows) throws KeplerException {
+        List<String> targets = new ArrayList<>();
+        for (FileInfo order :
+                UploadLaws.list(cluster.bucket(UploadLaws.TRASH), ORDERS).values()) {
+            String target = order.notes().pairs().get("target");
+            long spared = Long.parseLong(order.notes().pairs().getOrDefault("spared", "-1"));
+            if (spared * Long.BYTES != order.sizeBytes()
+                    || keysOfRows.stream().noneMatch(key -> key.startsWith(target))) {
+                targets.add(target);
+            }
+        }
+        return targets;
     }
 
     /** Returns the files of which a version is left, although their erasure counts as complete. */

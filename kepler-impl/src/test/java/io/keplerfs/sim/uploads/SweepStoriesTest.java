@@ -35,6 +35,7 @@ import java.sql.SQLException;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -68,6 +69,8 @@ class SweepStoriesTest {
     /** Each runs once, before the next request with its name. */
     private final Map<String, SimThreads.Work<?>> before = new HashMap<>();
 
+    private final List<String> argumentsOfRequests = new ArrayList<>();
+
     private WholeNode node;
     private KeplerCluster cluster;
     private Bucket files;
@@ -85,6 +88,7 @@ class SweepStoriesTest {
         node.start();
         world.require(() -> node.ownership() != null, ofMinutes(1), "the node founds no cluster");
         cluster = world.threads.carried(node.cluster(), (target, method, arguments) -> {
+            argumentsOfRequests.add(Arrays.toString(arguments));
             SimThreads.Work<?> hook = before.remove(method.getName());
             if (hook != null) {
                 try {
@@ -528,10 +532,9 @@ class SweepStoriesTest {
         assertThat(report.sparedKeys()).containsExactly("documents/4/needed");
         assertThat(versionsIn(files)).containsExactly("4/needed", "42/other");
         assertThat(versionsIn(trash)).isEmpty();
-        name("4/needed", "42/other");
-        assertThat(call(sweeper::confirm).openErasures()).isZero();
         name("42/other");
-        assertThat(call(sweeper::sweep).erased()).as("the order is closed").isZero();
+        call(sweeper::sweep);
+        assertThat(secondPass().erased()).as("the order no longer acts").isZero();
     }
 
     /** Stores files with rows, and lets them get old. The row of "other" keeps the sweep from doubting its keys. */
@@ -563,7 +566,7 @@ class SweepStoriesTest {
 
     /** The query still returns the key of a row that a soft delete has hidden. */
     @Test
-    void anErasureStaysOpenUntilTheRowsOfItsFilesHaveGone() {
+    void anErasureStaysOpenUntilTheRowsHaveGoneAndItIsRepeated() {
         oldRows("4/photo");
         call(() -> sweeper.erase("documents/4/"));
         world.pass(ofSeconds(1));
@@ -576,22 +579,99 @@ class SweepStoriesTest {
 
         name("other", "4/later");
         call(sweeper::sweep);
-        assertThat(secondPass().openErasures()).isZero();
+        assertThat(call(sweeper::sweep).sparedKeys()).as("in the trash").containsExactly("documents/4/photo");
+        world.pass(AFTER.plusSeconds(1));
+        SweepReport repeated = call(() -> sweeper.erase("documents/4/photo"));
+
+        assertThat(repeated.erasedKeys()).containsExactly("documents/4/photo");
+        assertThat(repeated.openErasures()).isZero();
         assertThat(in(files)).containsExactly("4/later", "other");
         assertThat(in(trash)).isEmpty();
     }
 
     @Test
-    void aConfirmationEndsOnlyTheErasuresWhoseSparedFilesWereReported() {
-        oldRows("4/invoice", "5/photo");
+    void aConfirmedSweepEndsNoErasureThatWaitsForRows() {
+        store("unclaimed");
+        oldRows("4/photo", "5/photo");
         call(() -> sweeper.erase("documents/4/"));
         end(call(() -> sweeper.orderErasure("documents/5/")), /* isCommit= */ true);
 
         SweepReport report = call(sweeper::confirm);
 
-        assertThat(report.sparedKeys()).containsExactly("documents/5/photo");
+        assertThat(report.sparedKeys()).containsExactlyInAnyOrder("documents/4/photo", "documents/5/photo");
+        assertThat(report.openErasures()).isEqualTo(2);
+        assertThat(report.unconfirmedErasures()).isEmpty();
+        assertThat(in(files)).containsExactly("4/photo", "5/photo", "other");
+    }
+
+    @Test
+    void aSparedFileThatLosesItsRowLaterStaysInTheTrashForKeep() {
+        oldRows("4/invoice");
+        call(() -> sweeper.erase("documents/4/"));
+        name("other");
+        call(sweeper::sweep);
+        world.pass(AFTER.plusSeconds(1));
+
+        assertThat(call(sweeper::sweep).openErasures()).isOne();
+        assertThat(in(trash)).containsExactly("4/invoice");
+
+        world.pass(KEEP);
+        assertThat(call(sweeper::sweep).deleted()).isOne();
+        assertThat(call(sweeper::sweep).openErasures()).isZero();
+    }
+
+    @Test
+    void sparedFilesThatLoseTheirRowsLaterAreAReasonForDoubt() {
+        oldRows(IntStream.range(0, 20).mapToObj(n -> "4/invoice" + n).toArray(String[]::new));
+        call(() -> sweeper.erase("documents/4/"));
+        name("other");
+
+        assertThat(call(sweeper::sweep).problem()).get().asString().contains("20 of 21 files would be unused");
+        assertThat(in(trash)).isEmpty();
+    }
+
+    @Test
+    void anErasureDoesNotWalkEarlierOrdersThatHaveOnlySparedFiles() {
+        oldRows("4/invoice", "5/photo");
+        name("other", "4/invoice");
+        call(() -> sweeper.erase("documents/4/"));
+        argumentsOfRequests.clear();
+
+        assertThat(call(() -> sweeper.erase("documents/5/")).openErasures()).isEqualTo(2);
+
+        assertThat(argumentsOfRequests)
+                .anyMatch(arguments -> arguments.contains("documents/5/"))
+                .noneMatch(arguments -> arguments.contains("documents/4/"));
+        assertThat(sweeper.lastSweep().orElseThrow().spared()).isOne();
+    }
+
+    @Test
+    void anOrderThatHasOnlySparedFilesIsNeverDue() {
+        oldRows("4/invoice");
+        call(() -> sweeper.erase("documents/4/"));
+        world.pass(AFTER.plusSeconds(1));
+        VirtualSweeper started = newSweeper(PATH);
+        world.pass(ofSeconds(1));
+        call(sweeper::sweep);
+        queries = 0;
+
+        running(started);
+        world.pass(ofMinutes(2));
+
+        assertThat(queries).isZero();
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"documents/4", "documents/4/"})
+    void aRepeatedErasureTakesThePlaceOfOneThatHasOnlySparedFiles(String target) {
+        oldRows("4/invoice");
+        call(() -> sweeper.erase(target));
+        world.pass(ofSeconds(1));
+
+        SweepReport report = call(() -> sweeper.erase("documents/4/"));
+
         assertThat(report.openErasures()).isOne();
-        assertThat(in(files)).containsExactly("4/invoice", "5/photo", "other");
+        assertThat(report.sparedKeys()).containsExactly("documents/4/invoice");
     }
 
     @Test
@@ -601,7 +681,10 @@ class SweepStoriesTest {
         query += " WHERE size > 0";
         world.pass(AFTER.plusSeconds(1));
 
-        assertThat(call(newSweeper(PATH)::sweep).unconfirmedErasures()).containsExactly("documents/4/");
+        SweepReport report = call(newSweeper(PATH)::sweep);
+
+        assertThat(report.openErasures()).isOne();
+        assertThat(report.sparedKeys()).containsExactly("documents/4/photo");
     }
 
     /** The rows are the same after a rollback, and after the commit of a soft delete. */
@@ -613,8 +696,9 @@ class SweepStoriesTest {
         assertThat(secondPass().unconfirmedErasures()).containsExactly("documents/4");
         assertThat(call(sweeper::confirm).openErasures()).isOne();
 
-        call(() -> sweeper.erase("documents/4/"));
-        assertThat(call(sweeper::confirm).openErasures()).isZero();
+        SweepReport repeated = call(() -> sweeper.erase("documents/4/"));
+        assertThat(repeated.unconfirmedErasures()).isEmpty();
+        assertThat(repeated.openErasures()).isOne();
         assertThat(in(files)).containsExactly("4/photo", "other");
     }
 
@@ -660,14 +744,13 @@ class SweepStoriesTest {
     }
 
     @Test
-    void anOpenOrderSparesLaterUploadsAndTheFilesWhoseRowsWereConfirmed() {
+    void anOpenOrderSparesLaterUploadsAndTheFilesThatHadRows() {
         keepVersionsAndHolds();
         oldRows("4/held", "4/kept");
         call(() -> files.annotate(
                 "documents/4/held", Optional.empty(), notes -> notes.withHold(Hold.NONE.withLegal(true))));
         name("other", "4/kept");
         assertThat(call(() -> sweeper.erase("documents/4/")).heldKeys()).containsExactly("documents/4/held");
-        call(sweeper::confirm);
         world.pass(ofSeconds(1));
         store("4/of-another-table");
         abandon("4/later");
@@ -693,7 +776,7 @@ class SweepStoriesTest {
         name("other", "4/shared");
 
         assertThat(secondPass().sparedKeys()).containsExactly("documents/4/shared");
-        assertThat(call(sweeper::confirm).openErasures()).isZero();
+        assertThat(secondPass().sparedKeys()).as("no pass looks at it again").isEmpty();
         assertThat(in(files)).containsExactly("4/shared", "other");
         assertThat(versionsIn(files))
                 .as("two uploads, the move and the return")

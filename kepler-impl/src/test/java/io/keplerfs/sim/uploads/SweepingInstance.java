@@ -82,11 +82,6 @@ final class SweepingInstance {
                         || lastSweep().filter(last -> last.unclaimed() > 0).isPresent());
     }
 
-    void confirmIfSpared() {
-        isConfirmed = release == Release.COMPLETE
-                && lastSweep().filter(last -> last.spared() > 0).isPresent();
-    }
-
     private Optional<SweepReport> lastSweep() {
         return sweeper == null ? Optional.empty() : sweeper.lastSweep();
     }

@@ -669,8 +669,23 @@ public final class UploadsWorkload implements Workload {
         }
     }
 
-    /** Each order ends, at the latest when the application has repeated those that a crash has left unconfirmed, and an operator has confirmed the rows that stay. */
+    /** Each order ends, at the latest when the application has deleted the rows that it had kept, and has repeated the erasure. */
     private void checkErasures() {
+        repeatErasures();
+        awaitEndOf(cluster -> ErasureLaws.ordersThatMustEnd(cluster, database.keys()));
+        if (insist(ErasureLaws::openOrders).isEmpty()) {
+            return;
+        }
+        List<String> kept = database.keys().stream()
+                .filter(key -> erasingReleases.keySet().stream().anyMatch(key::startsWith))
+                .toList();
+        deleteRowsOfOwner("delete of the rows that erasures have spared", kept);
+        repeatErasures();
+        laws.erasures.isNoted(kept);
+        awaitEndOf(ErasureLaws::openOrders);
+    }
+
+    private void repeatErasures() {
         for (String folder : erasingReleases.keySet()) {
             laws.erasures.isCommitted(folder);
             insist(cluster -> {
@@ -681,13 +696,16 @@ public final class UploadsWorkload implements Workload {
                 return true;
             });
         }
-        List<String> left = insist(ErasureLaws::openOrders);
+    }
+
+    private void awaitEndOf(Call<List<String>> orders) {
+        List<String> left = insist(orders);
         for (int rounds = 0; rounds < 24 && !left.isEmpty(); rounds++) {
             world.pass(keep.dividedBy(4));
-            sweepers.get(0).confirmIfSpared();
-            left = insist(ErasureLaws::openOrders);
+            left = insist(orders);
         }
         laws.require(left.isEmpty(), "erasures stay open: " + left);
+        insist(laws::look);
     }
 
     /** The files that the ledger must have leave the bucket, unless so many are unused that the sweep doubts its keys. */
