@@ -6,6 +6,8 @@ import com.google.common.collect.Multiset;
 import com.google.common.collect.SetMultimap;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.keplerfs.admin.AccessKey;
+import io.keplerfs.admin.Right;
+import io.keplerfs.admin.Rights;
 import io.keplerfs.admin.User;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -83,5 +85,14 @@ public final class Users {
 
     private static String folded(String email) {
         return email.toLowerCase(Locale.ROOT);
+    }
+
+    /**
+     * Whether a key with these rights may do everything over S3 in a bucket that its user owns. That is a key with all three rights, or one
+     * with only the right to create buckets, which keeps the users of S3 apart. Any other key has only its rights there.
+     */
+    public static boolean actsAsOwner(Rights ofKey, String bucket) {
+        return ofKey.allows(Right.BUCKETS, bucket)
+                && ofKey.allows(Right.READ, bucket) == ofKey.allows(Right.WRITE, bucket);
     }
 }

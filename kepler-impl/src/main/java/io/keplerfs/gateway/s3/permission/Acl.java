@@ -82,6 +82,10 @@ public record Acl(List<Grant> grants) {
         return grants.stream().anyMatch(Grant::isPublic);
     }
 
+    Acl onlyPublic() {
+        return new Acl(grants.stream().filter(Grant::isPublic).toList());
+    }
+
     boolean givesControlOnlyTo(String one, String other) {
         return grants.stream()
                 .allMatch(grant -> grant.permission == Permission.FULL_CONTROL

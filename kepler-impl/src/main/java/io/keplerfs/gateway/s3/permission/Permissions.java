@@ -3,6 +3,7 @@ package io.keplerfs.gateway.s3.permission;
 import io.keplerfs.BucketInfo;
 import io.keplerfs.FileInfo;
 import io.keplerfs.Notes;
+import io.keplerfs.access.Users;
 import io.keplerfs.admin.Right;
 import io.keplerfs.admin.User;
 import io.keplerfs.base.notes.ReservedNotes;
@@ -29,6 +30,9 @@ import java.util.Set;
  *   <li>The public-access block takes away public grants and public policies.
  *   <li>Then one yes suffices: ownership, the rights of the key, a grant, or an Allow. {@link Need} says which for each operation.
  * </ol>
+ *
+ * <p>A user's keys may have different rights, and may lose them. So only some keys {@linkplain Users#actsAsOwner act as the owner} of
+ * a bucket. The others get nothing from that ownership, or from the grants of an ACL that name the owner.
  */
 public final class Permissions {
     /** As at AWS, no grant and no policy opens these to anonymous callers. */
@@ -83,9 +87,10 @@ public final class Permissions {
         }
     }
 
-    /** Whether ListBuckets shows the bucket: to its owner, and to keys that may read or write its files. */
+    /** Whether ListBuckets shows the bucket: to a key of its owner that may delete it, and to keys that use its files. */
     public static boolean isListed(BucketInfo bucket, Requester requester) {
-        return requester.user().map(User::id).equals(Optional.of(BucketAccess.ownerOf(bucket.settings())))
+        return (requester.user().map(User::id).equals(Optional.of(BucketAccess.ownerOf(bucket.settings())))
+                        && requester.rights().allows(Right.BUCKETS, bucket.name()))
                 || usesFiles(bucket, requester);
     }
 
@@ -300,7 +305,7 @@ public final class Permissions {
         if (verdict.refuses()) {
             return judged.operation().subResource().equals("policy") && isEntitled(Need.TO_MANAGE, Notes.NONE);
         }
-        boolean restricted = access.block().restrictsPolicy() && policy.isPublic() && !is(access.owner());
+        boolean restricted = access.block().restrictsPolicy() && policy.isPublic() && !actsAs(access.owner());
         return (verdict == Verdict.ALLOW && !restricted)
                 || isEntitled(need, judged.object())
                 || isNativeUse(judged.operation());
@@ -315,9 +320,9 @@ public final class Permissions {
 
     private boolean isEntitled(Need need, Notes object) {
         boolean owns = switch (need.subject()) {
-            case BUCKET, BUCKET_OF_OBJECT -> is(access.owner());
-            case OBJECT -> is(access.ownerOf(object));
-            case EITHER -> is(access.owner()) || is(access.ownerOf(object));
+            case BUCKET, BUCKET_OF_OBJECT -> actsAs(access.owner());
+            case OBJECT -> actsAs(access.ownerOf(object));
+            case EITHER -> actsAs(access.owner()) || actsAs(access.ownerOf(object));
         };
         return owns
                 || need.isMetBy(requester.rights(), bucket.name())
@@ -329,18 +334,24 @@ public final class Permissions {
 
     private boolean isGranted(Need need, Acl.Permission wanted, Notes object) {
         Acl acl = need.isAboutObject() ? access.aclOf(object) : access.acl();
-        return acl.allows(wanted, user, !access.block().ignoresAcls());
+        Acl counting = user.filter(this::actsAs).isPresent() ? acl : acl.onlyPublic();
+        return counting.allows(wanted, user, !access.block().ignoresAcls());
     }
 
-    /** Clients ask for the location before they write. And the right to make buckets deletes those that no user has made. */
+    /** Clients ask for the location before they write. And the right to make buckets deletes those that no other user has made. */
     private boolean isNativeUse(Operation operation) {
         return switch (operation) {
             case GET_BUCKET_LOCATION -> usesFiles(bucket, requester);
             case DELETE_BUCKET ->
-                !bucket.settings().notes().containsKey(BucketAccess.OWNER)
+                (!bucket.settings().notes().containsKey(BucketAccess.OWNER) || is(access.owner()))
                         && requester.rights().allows(Right.BUCKETS, bucket.name());
             default -> false;
         };
+    }
+
+    /** Another user than the owner of the bucket owns an object by a grant, and not by the rights of a key. */
+    private boolean actsAs(String id) {
+        return is(id) && (!id.equals(access.owner()) || Users.actsAsOwner(requester.rights(), bucket.name()));
     }
 
     private boolean is(String id) {
