@@ -55,7 +55,8 @@ public interface MirrorCopy extends AutoCloseable {
      *
      * @param cluster the second site, embedded or remote
      * @param force whether to go on if copies are missing, outdated or changed by a client, or if the cluster cannot decrypt them
-     * @throws io.keplerfs.PreconditionFailedException if there are such copies, or if no mirror has written to the bucket. Nothing was changed
+     * @throws io.keplerfs.PreconditionFailedException if there are such copies, if no mirror has written to the bucket, or if it holds the
+     *     backup of a whole cluster, which needs a restore. Nothing was changed
      */
     static Report promote(KeplerCluster cluster, String bucket, boolean force, Consumer<Finding> listener)
             throws IOException {

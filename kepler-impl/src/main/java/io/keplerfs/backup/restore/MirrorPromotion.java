@@ -23,9 +23,9 @@ import io.keplerfs.backup.mirror.MirrorClaim;
 import io.keplerfs.backup.site.Site;
 import io.keplerfs.backup.site.SiteKeys;
 import io.keplerfs.backup.site.StoredContent;
+import io.keplerfs.backup.site.VersionList;
 import io.keplerfs.base.encryption.CopyNotes;
 import io.keplerfs.base.rules.CopyGrants;
-import io.keplerfs.base.rules.MirrorBookkeeping;
 import io.keplerfs.follow.targets.FollowClock;
 import io.keplerfs.restore.RestoreDestination;
 import io.keplerfs.restore.RestorePlan;
@@ -34,6 +34,7 @@ import io.keplerfs.text.S3Notes;
 import java.io.IOException;
 import java.io.InputStream;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -45,7 +46,7 @@ import java.util.function.IntFunction;
  * Turns the bucket of a KeplerFS target into an ordinary one. A repetition completes an interrupted call.
  *
  * <ol>
- *   <li>It checks that the copies are complete, and that the cluster can decrypt them.
+ *   <li>It checks that the bucket has only copies of current files, that these are complete, and that the cluster can decrypt them.
  *   <li>It rewrites the claim in the name of this bucket, and waits until the mirror of the first site must have seen that.
  *   <li>It applies the settings in the claim.
  *   <li>It takes the origin out of each copy, because an append would keep a checksum that no longer fits.
@@ -54,6 +55,10 @@ import java.util.function.IntFunction;
  */
 public final class MirrorPromotion {
     private static final int WORKERS = 8;
+
+    /** What the setting {@code backup} keeps beside the copies. It may be all that is left of a cluster, so no promotion deletes it. */
+    private static final List<String> OF_WHOLE_BACKUP =
+            List.of(SiteKeys.BUCKETS, VersionList.VERSIONS, VersionList.LISTS, SiteKeys.CATALOG, SiteKeys.LEASES);
 
     private final KeplerCluster cluster;
     private final Bucket bucket;
@@ -84,7 +89,7 @@ public final class MirrorPromotion {
         MirrorClaim claim = lastClaim();
         Optional<Instant> completeAt;
         if (claim.createdMillis() != info.createdAt().toEpochMilli()) {
-            requireNoOtherCopiesExposed(claim);
+            requireOnlyCurrentCopies();
             completeAt = requireWhole(info, claim, force);
             new MirrorClaim(
                             claim.bucket(),
@@ -144,18 +149,24 @@ public final class MirrorPromotion {
                 + SiteKeys.CLAIM + ". Run this at the site that has the copies");
     }
 
-    /** The policy and the ACL of this bucket would also hold for the copies of other buckets, such as those of its trash. */
-    private void requireNoOtherCopiesExposed(MirrorClaim claim) throws IOException {
-        if (CopyGrants.withoutGrants(claim.bucket(), claim.settings()).equals(claim.settings())) {
-            return;
-        }
-        Site.forEach(next -> site.listBelow(SiteKeys.BUCKETS, false, next), other -> {
-            if (!MirrorBookkeeping.includes(other.key())) {
-                throw new PreconditionFailedException(bucket.name()
-                        + " was not promoted, because its policy or its ACL grants access, and " + SiteKeys.BUCKETS
-                        + " has copies of other buckets. Restore those that you need, and then delete that folder");
+    /** No Deny of the original covers these names, and every reader of the bucket can read their older versions too. */
+    private void requireOnlyCurrentCopies() throws IOException {
+        List<String> found = new ArrayList<>();
+        for (String name : OF_WHOLE_BACKUP) {
+            for (FileVersion version : bucket.versions().list(name)) {
+                if (!version.marker()) {
+                    found.add(name);
+                    break;
+                }
             }
-        });
+        }
+        if (!found.isEmpty()) {
+            throw new PreconditionFailedException(bucket.name()
+                    + " was not promoted, because it holds the backup of a whole cluster. Its readers would get older versions,"
+                    + " other buckets or the catalog from " + String.join(", ", found)
+                    + ". Restore the backup instead, with the setting restore-from or with 'kepler mirror restore'."
+                    + " If you need none of these objects, remove them with all their versions, and repeat this call");
+        }
     }
 
     /** Returns the time up to which the copies have all changes. */

@@ -30,7 +30,7 @@ import java.util.OptionalLong;
  */
 public record VersionList(String key, Optional<VersionId> current, Optional<Long> token, List<Line> lines) {
     public static final String LISTS = SiteKeys.RESERVED + "lists/";
-    private static final String VERSIONS = SiteKeys.RESERVED + "versions/";
+    public static final String VERSIONS = SiteKeys.RESERVED + "versions/";
     private static final int FORMAT = 1;
 
     /** Far more than the lines of the most versions that a key can have. */

@@ -4,11 +4,13 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import com.google.common.collect.ImmutableList;
 import com.google.common.util.concurrent.MoreExecutors;
 import io.keplerfs.Bucket;
 import io.keplerfs.BucketSettings;
 import io.keplerfs.DeleteOptions;
 import io.keplerfs.FileInfo;
+import io.keplerfs.FileVersion;
 import io.keplerfs.IndeterminateException;
 import io.keplerfs.NotFoundException;
 import io.keplerfs.PreconditionFailedException;
@@ -419,13 +421,19 @@ class BackupGapsTest {
         });
     }
 
-    @Test
-    void aPromotionPublishesNoCopyOfAnotherBucket() {
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void aPromotionExposesNothingThatTheBackupKeepsBesideTheCopies(boolean isPublic) {
         String policy = "{\"Statement\":[{\"Effect\":\"Allow\",\"Principal\":\"*\",\"Action\":\"s3:GetObject\","
                 + "\"Resource\":\"arn:aws:s3:::files/*\"}]}";
         play(withBackup(true), run -> {
             new CatalogScenes(run).ask(cluster -> {
-                cluster.changeBucket(World.BUCKET, now -> now.withNote(S3Notes.POLICY, policy));
+                cluster.changeBucket(
+                        World.BUCKET,
+                        now -> (isPublic ? now.withNote(S3Notes.POLICY, policy) : now)
+                                .withVersioning(BucketSettings.Versioning.ON));
+                cluster.bucket(World.BUCKET).put("deleted", new byte[1]);
+                cluster.bucket(World.BUCKET).delete("deleted");
                 return cluster.createBucket("reports").put("secret", new byte[1]);
             });
             run.world.pass(CatalogScenes.SAVED_WITHIN);
@@ -439,16 +447,28 @@ class BackupGapsTest {
                             count -> MoreExecutors.newDirectExecutorService(),
                             finding -> {})
                     .isClean();
-            Supplier<Boolean> isPublic = () -> run.offsite()
+            Supplier<Boolean> hasPolicy = () -> run.offsite()
                     .ask(target ->
                             target.bucketInfo(World.BUCKET).settings().notes().containsKey(S3Notes.POLICY));
 
-            assertThatThrownBy(() -> run.offsite().ask(promotion)).hasMessageContaining("has copies of other buckets");
-            assertThat(isPublic.get()).isFalse();
-
+            // Whoever reads the bucket can also read an older version.
             run.offsite().ask(target -> target.bucket(World.BUCKET).delete(".kepler/buckets/reports/secret"));
+            for (String name : List.of("buckets/", "versions/", "lists/", "cluster", "lease/")) {
+                assertThatThrownBy(() -> run.offsite().ask(promotion))
+                        .hasMessageContainingAll(".kepler/" + name, "Restore");
+                assertThat(hasPolicy.get()).isFalse();
+                run.offsite().ask(target -> {
+                    Bucket copies = target.bucket(World.BUCKET);
+                    for (FileVersion version :
+                            ImmutableList.copyOf(copies.versions().list(".kepler/" + name))) {
+                        copies.versions()
+                                .delete(version.file().key(), version.file().version(), DeleteOptions.defaults());
+                    }
+                    return true;
+                });
+            }
             assertThat(run.offsite().ask(promotion)).isTrue();
-            assertThat(isPublic.get()).isTrue();
+            assertThat(hasPolicy.get()).isEqualTo(isPublic);
         });
     }
 }
