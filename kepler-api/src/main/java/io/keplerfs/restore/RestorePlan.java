@@ -191,6 +191,13 @@ public final class RestorePlan {
         return withNotes(wanted, now.withoutNote(RESTORING), note -> setsRules && comesLast(note));
     }
 
+    /** Marks a bucket with a policy as restoring, so that no Deny stops the caller. It does not count as new for that. */
+    public static BucketSettings sparingTheCaller(BucketSettings now) {
+        return now.notes().containsKey(S3Notes.POLICY) && !now.notes().containsKey(RESTORING)
+                ? now.withNote(RESTORING, ONLY_FILES)
+                : now;
+    }
+
     /** As {@link #afterFiles}, if files are still to come. A lost bucket stays restoring, so that these get their ACLs too. */
     public BucketSettings afterSomeFiles(BucketSettings now) {
         return isLastWord() && backup.settings.isPresent()

@@ -50,8 +50,10 @@ import java.util.function.IntFunction;
  *   <li>It rewrites the claim in the name of this bucket, and waits until the mirror of the first site must have seen that.
  *   <li>It applies the settings in the claim.
  *   <li>It takes the origin out of each copy, because an append would keep a checksum that no longer fits.
- *   <li>It deletes the index, sets the expiry rules and {@link RestorePlan#PROMOTED}, and deletes the claim last.
+ *   <li>It deletes the index, sets the expiry rules and {@link RestorePlan#PROMOTED}, and deletes the claim.
  * </ol>
+ *
+ * <p>A bucket with a policy counts as restoring from the third step until the end, so that no Deny stops the caller.
  */
 public final class MirrorPromotion {
     private static final int WORKERS = 8;
@@ -87,6 +89,7 @@ public final class MirrorPromotion {
         BucketInfo info = cluster.bucketInfo(bucket.name());
         Optional<Site.Entry> entry = site.stat(SiteKeys.CLAIM, Optional.empty());
         MirrorClaim claim = lastClaim();
+        RestoreDestination destination = new RestoreDestination(cluster, bucket.name());
         Optional<Instant> completeAt;
         if (claim.createdMillis() != info.createdAt().toEpochMilli()) {
             requireOnlyCurrentCopies();
@@ -102,21 +105,21 @@ public final class MirrorPromotion {
                     .write(site, entry, clock.wall());
         } else if (entry.isEmpty()) {
             // An earlier call has finished, and the owner may have changed the settings since.
+            destination.change(MirrorPromotion::withPolicyInForce);
             return new MirrorCopy.Report(Map.of(), 0, Optional.empty(), Map.of(), List.of());
         } else {
             completeAt = walk(walk -> walk.report(BackupProof.ageOf(site, walk, claim)))
                     .completeAt();
         }
         clock.pauseCall(ClaimGuard.CLAIM_HOLDS);
-        RestoreDestination destination = new RestoreDestination(cluster, bucket.name());
         RestorePlan plan = destination.plan(
                 new RestorePlan.Backup(
                         RestorePlan.Tool.MIRROR_RESTORE, claim.bucket(), Optional.of(claim.settings()), false, false),
                 true);
         // A bucket with another name gets no policy, so it must go on ignoring the grants that the policy overrules.
-        BucketSettings after = destination.change(now -> claim.bucket().equals(bucket.name())
+        BucketSettings after = destination.change(now -> RestorePlan.sparingTheCaller(claim.bucket().equals(bucket.name())
                 ? plan.beforeFiles(now)
-                : CopyGrants.guarded(claim.settings(), plan.beforeFiles(now)));
+                : CopyGrants.guarded(claim.settings(), plan.beforeFiles(now))));
         MirrorCopy.Report files = walk(walk -> {
             walk.eachCopy(site, (key, copy) -> () -> release(key, copy.key()));
             return walk.report(Optional.empty());
@@ -124,11 +127,16 @@ public final class MirrorPromotion {
         if (files.isClean() || force) {
             Site.forEach(next -> site.listBelow(IndexFormat.PREFIX, false, next), part -> bucket.delete(part.key()));
             String time = Long.toString(clock.wall().toEpochMilli());
-            after = destination.change(now -> plan.afterFiles(now).withNote(RestorePlan.PROMOTED, time));
+            destination.change(now -> RestorePlan.sparingTheCaller(plan.afterFiles(now).withNote(RestorePlan.PROMOTED, time)));
             bucket.delete(SiteKeys.CLAIM);
+            after = destination.change(MirrorPromotion::withPolicyInForce);
         }
         return new MirrorCopy.Report(
                 files.counts(), files.bytes(), completeAt, plan.differences(after), plan.applied(after));
+    }
+
+    private static BucketSettings withPolicyInForce(BucketSettings now) {
+        return now.withoutNote(RestorePlan.RESTORING);
     }
 
     /** An operator may have deleted the claim by hand. Its last version still has the settings. */
