@@ -181,8 +181,11 @@ record ConfigApply(
                 recovery.checkOriginal(found.orElseThrow(), mirror);
             }
         }
+        // The answer matters only for a new bucket, and the policy of a promoted one may deny the listing.
         boolean isEmpty = found.isEmpty()
-                || !(marks.has(AppliedMarks.ofBucket(name)) || new RestoreDestination(cluster, name).hasFiles(""));
+                || (recovered.stage() == Stage.NEW
+                        && !marks.has(AppliedMarks.ofBucket(name))
+                        && !new RestoreDestination(cluster, name).hasFiles(""));
         Stage stage = isLost && !isEmpty && recovered.stage() == Stage.NEW
                 ? recovered.withFilesOf(cluster.bucket(name)).stage()
                 : recovered.stage();
