@@ -93,7 +93,7 @@ public interface MirrorCopy extends AutoCloseable {
      *
      * <p>A bucket that is missing, or has no files and no settings, gets those of the original, without its mirrors, webhooks and quota. Any other keeps
      * its settings, also those that it lacks: see {@link Report#differingSettings()} and {@link RestoreOptions#withApplySettings}. A
-     * bucket with another name gets no policy. A restore {@linkplain RestoreOptions#withTime to a time} sets no expiry or lifecycle
+     * bucket with another name gets only the denials of the policy. A restore {@linkplain RestoreOptions#withTime to a time} sets no expiry or lifecycle
      * rules, because they could delete the files again.
      *
      * <p>Files keep the grants that counted for their originals, but for those that the owner may have revoked. A file gets no

@@ -80,7 +80,8 @@ public final class PastFolder {
 
     /**
      * As {@link #restore}, but writes the same keys in another bucket of the cluster. A bucket that is missing, or has no files and no
-     * settings, gets versioning and the encryption of the source. In one that keeps no versions, a file fails that would be replaced or
+     * settings, gets versioning, the encryption of the source, and each {@code Deny} of its policy. Another bucket gets those denials
+     * only with {@link FolderOptions#withApplySettings}. In one that keeps no versions, a file fails that would be replaced or
      * deleted. Keys that the source never had are left alone. A restored file has only the grants that count for its original, and
      * that the latest version of the original has too.
      */
@@ -113,6 +114,10 @@ public final class PastFolder {
                         restore.into(target, plan.present().versioning() == Versioning.ON);
                     } else {
                         restore.intoEmpty();
+                    }
+                    if (!inPlace && !options.dryRun()) {
+                        run.awaitIdle();
+                        destination.change(plan::afterSelection);
                     }
                 });
     }

@@ -8,6 +8,7 @@ import io.keplerfs.KeplerException;
 import io.keplerfs.ListOptions;
 import io.keplerfs.ListPage;
 import io.keplerfs.NotFoundException;
+import io.keplerfs.text.S3Notes;
 import java.util.Optional;
 import java.util.function.UnaryOperator;
 
@@ -39,7 +40,10 @@ public record RestoreDestination(KeplerCluster cluster, String name) {
     public RestorePlan plan(RestorePlan.Backup backup, boolean appliesSettings) throws KeplerException {
         BucketSettings found = find().map(BucketInfo::settings).orElse(BucketSettings.DEFAULTS);
         // Only a bucket without versioning can count as new, and another one may have many delete markers to list.
-        boolean hasFiles = found.versioning() != BucketSettings.Versioning.OFF || hasFiles("");
+        // Nor does one with a policy, which may deny the listing.
+        boolean hasFiles = found.versioning() != BucketSettings.Versioning.OFF
+                || found.notes().containsKey(S3Notes.POLICY)
+                || hasFiles("");
         return new RestorePlan(backup, name, found, hasFiles, appliesSettings);
     }
 

@@ -68,7 +68,7 @@ public final class RestorePlan {
 
     /** Why the operator's flag does not change a setting. The text of a difference ends with it. */
     private enum Fixed {
-        POLICY("A bucket with another name never gets the policy"),
+        POLICY("A bucket with another name gets only the Deny statements of the policy"),
         ENCRYPTION("A restore never turns it off"),
         RULES("A point-in-time restore never changes rules"),
         VERSIONING("That cannot be undone");
@@ -83,7 +83,7 @@ public final class RestorePlan {
     /** The command that restores. */
     public enum Tool {
         MIRROR_RESTORE,
-        /** Its destination is often a spare bucket that is deleted later, so it gets only versioning and encryption. */
+        /** Its destination is often a spare bucket that is deleted later, so it gets only versioning, encryption and denials. */
         RESTORE,
         /** It turns versioning and holds on by itself, in the order that the versions need. It removes no setting. */
         REBUILD,
@@ -103,6 +103,7 @@ public final class RestorePlan {
 
     private final KeplerProvider provider = KeplerProvider.find();
     private final Backup backup;
+    private final String name;
     private final boolean hasOtherName;
     private final BucketSettings found;
     private final boolean appliesSettings;
@@ -119,11 +120,12 @@ public final class RestorePlan {
      */
     public RestorePlan(Backup backup, String name, BucketSettings found, boolean hasFiles, boolean appliesSettings) {
         this.backup = backup;
+        this.name = name;
         this.hasOtherName = !name.equals(backup.bucket);
         this.found = found;
         this.appliesSettings = appliesSettings && backup.settings.isPresent();
         this.original = portable(backup.settings.orElse(BucketSettings.DEFAULTS));
-        this.wanted = wantedAs(name);
+        this.wanted = withDenials(wantedAs(name));
         this.isNew = (hasOtherName || !backup.hasOriginal) && isUndecided(hasFiles);
         this.present = beforeFiles(found);
         this.access = backup.settings
@@ -147,6 +149,18 @@ public final class RestorePlan {
         return settings.equals(original)
                 ? original
                 : withAcl(settings, CopyAccess.between(backup.bucket, original, name, settings)::notesOf);
+    }
+
+    /** Under another name, the files must stay closed to those whom the policy of the original denies. */
+    private BucketSettings withDenials(BucketSettings settings) {
+        return hasOtherName ? provider.withDenialsOf(backup.bucket, original, name, settings) : settings;
+    }
+
+    /** Whether the policy of a bucket with another name comes from this restore, or from an earlier one of the same backup. */
+    private boolean bringsDenials(BucketSettings settings) {
+        return hasOtherName
+                && wanted.notes().containsKey(S3Notes.POLICY)
+                && (appliesSettings || isEqual(wanted, settings, S3Notes.POLICY));
     }
 
     /** What a new bucket begins with. A drill must not open a second time what the owner of the original may have closed. */
@@ -182,6 +196,9 @@ public final class RestorePlan {
             Predicate<String> stays = note -> comesLast(note) || (hasOtherName && note.equals(S3Notes.POLICY));
             next = keepingEncryption(now, withNotes(wanted, withVersioning(wanted, next), stays.negate()));
         }
+        if (bringsDenials(next)) {
+            next = sparingTheCaller(withDenials(next));
+        }
         return backup.tool == Tool.MIRROR_RESTORE && hasOtherName ? next.withNote(RESTORED_FROM, backup.bucket) : next;
     }
 
@@ -189,6 +206,12 @@ public final class RestorePlan {
     public BucketSettings afterFiles(BucketSettings now) {
         boolean setsRules = (isNew || appliesSettings) && !backup.isPast;
         return withNotes(wanted, now.withoutNote(RESTORING), note -> setsRules && comesLast(note));
+    }
+
+    /** The settings after a restore of some files, which sets no rules. A new bucket may wait for the restore of all files. */
+    public BucketSettings afterSelection(BucketSettings now) {
+        boolean waits = backup.tool != Tool.RESTORE && (isNew || found.notes().containsKey(RESTORING));
+        return bringsDenials(now) && !waits ? now.withoutNote(RESTORING) : now;
     }
 
     /** Marks a bucket with a policy as restoring, so that no Deny stops the caller. It does not count as new for that. */

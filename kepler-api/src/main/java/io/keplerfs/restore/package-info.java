@@ -6,7 +6,7 @@
  *
  * <p>An empty bucket without settings counts as new, and gets the settings of the backup. The price is that an operator
  * who wants a bucket without those settings must give it a setting or a file first. {@code kepler restore --into} takes
- * only the encryption setting, because a default retention would keep a temporary bucket from being deleted.
+ * only the encryption and the denials of the policy, because a default retention would keep a temporary bucket from being deleted.
  */
 @NullMarked
 package io.keplerfs.restore;

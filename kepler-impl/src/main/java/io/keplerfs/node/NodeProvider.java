@@ -87,6 +87,12 @@ public final class NodeProvider implements KeplerProvider {
     }
 
     @Override
+    public BucketSettings withDenialsOf(
+            String sourceName, BucketSettings source, String targetName, BucketSettings target) {
+        return CopyGrants.withDenialsOf(sourceName, source, targetName, target);
+    }
+
+    @Override
     public Set<String> protectiveNotes(BucketSettings bucket) {
         return BucketRules.of(bucket).protectiveNotes();
     }

@@ -116,10 +116,11 @@ public final class MirrorPromotion {
                 new RestorePlan.Backup(
                         RestorePlan.Tool.MIRROR_RESTORE, claim.bucket(), Optional.of(claim.settings()), false, false),
                 true);
-        // A bucket with another name gets no policy, so it must go on ignoring the grants that the policy overrules.
-        BucketSettings after = destination.change(now -> RestorePlan.sparingTheCaller(claim.bucket().equals(bucket.name())
-                ? plan.beforeFiles(now)
-                : CopyGrants.guarded(claim.settings(), plan.beforeFiles(now))));
+        // A bucket with another name gets only the denials of the policy, and goes on ignoring the grants of its files.
+        BucketSettings after = destination.change(now -> RestorePlan.sparingTheCaller(
+                claim.bucket().equals(bucket.name())
+                        ? plan.beforeFiles(now)
+                        : CopyGrants.guarded(claim.settings(), plan.beforeFiles(now))));
         MirrorCopy.Report files = walk(walk -> {
             walk.eachCopy(site, (key, copy) -> () -> release(key, copy.key()));
             return walk.report(Optional.empty());
@@ -127,7 +128,8 @@ public final class MirrorPromotion {
         if (files.isClean() || force) {
             Site.forEach(next -> site.listBelow(IndexFormat.PREFIX, false, next), part -> bucket.delete(part.key()));
             String time = Long.toString(clock.wall().toEpochMilli());
-            destination.change(now -> RestorePlan.sparingTheCaller(plan.afterFiles(now).withNote(RestorePlan.PROMOTED, time)));
+            destination.change(
+                    now -> RestorePlan.sparingTheCaller(plan.afterFiles(now).withNote(RestorePlan.PROMOTED, time)));
             bucket.delete(SiteKeys.CLAIM);
             after = destination.change(MirrorPromotion::withPolicyInForce);
         }

@@ -429,7 +429,7 @@ record MirrorRestore(
                                 && (outcome != MirrorCopy.Outcome.KEPT || settingsOfApply.isPresent()));
         UnaryOperator<BucketSettings> rules = isComplete ? plan::afterFiles : plan::afterSomeFiles;
         UnaryOperator<BucketSettings> last =
-                selection().isAll() || options.appliesSettings() ? rules : UnaryOperator.identity();
+                selection().isAll() || options.appliesSettings() ? rules : plan::afterSelection;
         BucketSettings after =
                 options.isDryRun() ? last.apply(plan.present()) : walk.insist(() -> destination.change(last));
         // A time before the first copy has restored nothing, and is no decision.

@@ -177,7 +177,7 @@ public final class Policy {
         return Maps.filterKeys(JsonTrees.members(statement), element -> !element.equals("Sid"));
     }
 
-    private static boolean isDenial(JsonObject statement) {
+    static boolean isDenial(JsonObject statement) {
         return new JsonPrimitive("Deny").equals(statement.get("Effect"));
     }
 

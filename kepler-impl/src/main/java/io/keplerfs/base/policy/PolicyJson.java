@@ -17,7 +17,7 @@ import java.util.regex.Pattern;
 
 /** Reads the grammar of policies. Every method throws {@link MalformedPolicyException} for what does not fit. */
 final class PolicyJson {
-    private static final String S3_ARN = "arn:aws:s3:::";
+    static final String S3_ARN = "arn:aws:s3:::";
     private static final Set<String> VERSIONS = Set.of("2012-10-17", "2008-10-17");
     private static final List<String> POLICY_ELEMENTS = List.of("Version", "Id", "Statement");
     private static final List<String> STATEMENT_ELEMENTS = List.of(
@@ -186,7 +186,7 @@ final class PolicyJson {
                 .toList();
     }
 
-    private static List<JsonElement> oneOrMore(JsonElement json, String name) {
+    static List<JsonElement> oneOrMore(JsonElement json, String name) {
         List<JsonElement> all = json instanceof JsonArray array ? JsonTrees.elements(array) : List.of(json);
         if (all.isEmpty()) {
             throw new MalformedPolicyException(name + " is empty");

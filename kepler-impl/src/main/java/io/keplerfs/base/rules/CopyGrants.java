@@ -10,6 +10,7 @@ import io.keplerfs.CopyAccess;
 import io.keplerfs.Notes;
 import io.keplerfs.base.policy.MalformedPolicyException;
 import io.keplerfs.base.policy.Policy;
+import io.keplerfs.base.policy.RenamedDenials;
 import io.keplerfs.text.MalformedXmlException;
 import io.keplerfs.text.S3Notes;
 import java.util.ArrayList;
@@ -79,6 +80,22 @@ public enum CopyGrants implements UnaryOperator<Notes> {
                             S3Notes.BLOCK, rules.block().ignoringAcls().toXml().toString());
         } catch (MalformedXmlException unknown) {
             return closed;
+        }
+    }
+
+    /** The settings of the target, whose policy also denies what that of the source denies for the same keys. */
+    public static BucketSettings withDenialsOf(
+            String sourceName, BucketSettings source, String targetName, BucketSettings target) {
+        Optional<String> denials = Optional.ofNullable(source.notes().get(S3Notes.POLICY))
+                .flatMap(new RenamedDenials(sourceName, targetName)::of);
+        try {
+            return denials.flatMap(text -> BucketRules.of(target)
+                            .policyWithDenialsOf(
+                                    BucketRules.of(BucketSettings.DEFAULTS.withNote(S3Notes.POLICY, text))))
+                    .map(policy -> target.withNote(S3Notes.POLICY, policy))
+                    .orElse(target);
+        } catch (MalformedPolicyException | JsonParseException deniesEverything) {
+            return target;
         }
     }
 

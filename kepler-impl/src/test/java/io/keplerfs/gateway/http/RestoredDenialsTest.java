@@ -1,0 +1,137 @@
+package io.keplerfs.gateway.http;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.keplerfs.BucketSettings;
+import io.keplerfs.ForbiddenException;
+import io.keplerfs.KeplerCluster;
+import io.keplerfs.admin.ConfigBackup;
+import io.keplerfs.admin.ConfigBackup.ApplyOptions;
+import io.keplerfs.admin.MirrorCopy;
+import io.keplerfs.admin.MirrorCopy.RestoreOptions;
+import io.keplerfs.backup.mirror.KeplerSite;
+import io.keplerfs.backup.mirror.ManualMirror;
+import io.keplerfs.backup.restore.SiteCopy;
+import io.keplerfs.backup.site.SiteKeys;
+import io.keplerfs.base.encryption.WrappingKeys;
+import io.keplerfs.folder.FolderOptions;
+import io.keplerfs.folder.PastFolder;
+import io.keplerfs.follow.targets.TargetLink;
+import io.keplerfs.node.host.MachineClock;
+import io.keplerfs.text.S3Notes;
+import io.keplerfs.values.Target;
+import java.io.IOException;
+import java.time.Instant;
+import java.util.List;
+import java.util.Optional;
+import java.util.Random;
+import java.util.UUID;
+import org.jspecify.annotations.NullMarked;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+
+/** A Deny for everybody follows its files through a remote restore or promotion, and stops neither. */
+@NullMarked
+class RestoredDenialsTest {
+    private static final BucketSettings VERSIONED =
+            BucketSettings.DEFAULTS.withVersioning(BucketSettings.Versioning.ON);
+
+    private static RealGateways node;
+    private static KeplerCluster embedded;
+    private static KeplerCluster root;
+    private static TargetLink link;
+
+    private final String name = UUID.randomUUID().toString();
+    private final String copies = name + "-copies";
+    private final String spare = name + "-spare";
+
+    @BeforeAll
+    static void start() throws Exception {
+        node = RealGateways.withSecret(1);
+        embedded = node.nodes.get(0).cluster();
+        root = KeplerCluster.connect(node.url(0), RealGateways.ROOT);
+        link = new TargetLink(
+                Target.kepler("offsite", "http://offsite.invalid", "", ""),
+                new MachineClock(System::currentTimeMillis),
+                Thread::new,
+                new Random());
+    }
+
+    @AfterAll
+    static void stop() {
+        link.close();
+        root.close();
+        node.close();
+    }
+
+    private void create(BucketSettings settings, String deniedAction, String deniedKeys) throws IOException {
+        String policy = """
+                {"Statement":[{"Effect":"Allow","Principal":"*","Action":"s3:GetObject","Resource":"*"},
+                {"Effect":"Deny","Principal":"*","Action":"%s","Resource":"arn:aws:s3:::%s/%s"}]}""";
+        embedded.createBucket(
+                name, settings.withNote(S3Notes.POLICY, policy.formatted(deniedAction, name, deniedKeys)));
+        embedded.bucket(name).put("hr/pay", new byte[1]);
+        embedded.bucket(name).put("open", new byte[1]);
+    }
+
+    private void mirror(KeplerCluster target, String bucket) throws IOException {
+        target.createBucket(bucket, VERSIONED);
+        WrappingKeys none = new WrappingKeys(Optional.empty(), new Random(1));
+        ManualMirror.start(embedded, name, new KeplerSite(target, bucket), link, none)
+                .send(List.of("hr/pay", "open"));
+    }
+
+    @Test
+    void aPromotionEndsUnderItsOwnPolicy() throws Exception {
+        create(BucketSettings.DEFAULTS, "s3:*", "*");
+        try (RealGateways second = RealGateways.withSecret(1);
+                KeplerCluster remote = KeplerCluster.connect(second.url(0), RealGateways.ROOT)) {
+            KeplerCluster target = second.nodes.get(0).cluster();
+            mirror(target, name);
+
+            assertThat(MirrorCopy.promote(remote, name, false, finding -> {})).matches(MirrorCopy.Report::isClean);
+
+            assertThat(target.bucket(name).exists(SiteKeys.CLAIM)).isFalse();
+            assertThatThrownBy(() -> remote.bucket(name).get("hr/pay")).isInstanceOf(ForbiddenException.class);
+            assertThat(ConfigBackup.of(embedded)
+                            .apply(remote, ApplyOptions.defaults().withoutFiles(), step -> {}))
+                    .noneMatch(step -> step.action() == ConfigBackup.Action.FAIL);
+        }
+    }
+
+    private void assertOnlyTheDenialHolds() throws IOException {
+        assertThat(embedded.bucket(spare).exists("hr/pay")).isTrue();
+        assertThatThrownBy(() -> root.bucket(spare).put("hr/pay", new byte[1])).isInstanceOf(ForbiddenException.class);
+        root.bucket(spare).put("other", new byte[1]);
+        assertThat(embedded.bucketInfo(spare).settings().notes().get(S3Notes.POLICY))
+                .doesNotContain("Allow");
+    }
+
+    @Test
+    void aDrillHasTheDenialsAndCanBeRepeated() throws IOException {
+        create(BucketSettings.DEFAULTS, "s3:*", "hr/*");
+        mirror(embedded, copies);
+        MirrorCopy drill = new SiteCopy(root, spare, new KeplerSite(embedded, copies), link);
+
+        RestoreOptions all = RestoreOptions.defaults();
+        for (RestoreOptions options : List.of(all, all, all.withPrefix("hr/"))) {
+            assertThat(drill.restore(options, finding -> {})).matches(MirrorCopy.Report::isClean);
+            assertOnlyTheDenialHolds();
+            embedded.bucket(spare).delete("hr/pay");
+        }
+    }
+
+    @Test
+    void aRestoreIntoAnotherBucketHasTheDenialsAndCanBeRepeated() throws IOException {
+        create(VERSIONED, "s3:PutObject", "hr/*");
+        PastFolder past = PastFolder.of(root, name, "", Instant.now().plusSeconds(1));
+
+        for (int attempt = 0; attempt < 2; attempt++) {
+            past.restoreInto(spare, FolderOptions.defaults());
+            assertOnlyTheDenialHolds();
+            embedded.bucket(spare).delete("hr/pay");
+        }
+    }
+}
