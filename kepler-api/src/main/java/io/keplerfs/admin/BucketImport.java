@@ -43,7 +43,7 @@ public final class BucketImport {
         COPIED,
         /** The object was copied, and only its length was checked. Its ETag is no MD5, as with SSE-KMS, or checksums are off. */
         UNVERIFIED,
-        /** Only the tags have changed, and the file has got them. */
+        /** Only the tags or the hold have changed, and the file has got them. */
         RETAGGED,
         /** The object was imported before, or the file is the same. */
         UNCHANGED,

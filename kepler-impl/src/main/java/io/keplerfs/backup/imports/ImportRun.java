@@ -97,6 +97,7 @@ public final class ImportRun {
         }
         walk.insist(this::refuseBackup);
         hasBucket = walk.insist(this::findOrCreateBucket);
+        walk.insist(() -> source.findObjectLock(plan.present().holds()));
         nextFiles = Optional.of(ListOptions.prefix(options.prefix())).filter(any -> hasBucket);
         walk.continueWhile(this::askBothSides, failure -> true);
         while (true) {

@@ -6,6 +6,7 @@ import io.keplerfs.FileInfo;
 import io.keplerfs.Hold;
 import io.keplerfs.InvalidRequestException;
 import io.keplerfs.Notes;
+import io.keplerfs.PreconditionFailedException;
 import io.keplerfs.PutOptions;
 import io.keplerfs.admin.BucketImport;
 import io.keplerfs.admin.BucketImport.Outcome;
@@ -44,13 +45,13 @@ record ObjectImport(
         FileInfo file = present.get();
         Optional<ImportMark> mark = ImportMark.in(file, source.address());
         if (mark.isPresent() && mark.get().isOf(object)) {
-            return followTags(object, file, mark.get());
+            return followHold(object, file, followTags(object, file, mark.get()));
         } else if (mark.isEmpty() && object.sizeBytes() == file.sizeBytes()) {
             Optional<S3Source.Download> opened = source.open(object);
             if (opened.isEmpty()) {
                 return vanished(object);
             } else if (adoptIfSame(object, opened.get(), file)) {
-                return result(file, Outcome.UNCHANGED, "");
+                return addHold(opened.get().hold(), file, result(file, Outcome.UNCHANGED, ""));
             }
         }
         if (options.overwrites() || (mark.isPresent() && mark.get().isUntouched(file))) {
@@ -94,10 +95,7 @@ record ObjectImport(
             S3Source.Protection protection = found.get();
             RestorePlan rules = plan.get();
             refuseInTheClear(protection.isEncrypted(), rules);
-            if (!protection.hold().equals(Hold.NONE) && !rules.present().holds()) {
-                throw new InvalidRequestException("the source has locked it, and bucket '" + bucket.name()
-                        + "' allows no holds. Turn holds on, and import again");
-            }
+            refuseUnlocked(protection.hold(), rules);
             return new Result(listed.key(), Outcome.COPIED, listed.sizeBytes(), "");
         }
         Optional<S3Source.Download> opened = source.open(listed);
@@ -135,6 +133,13 @@ record ObjectImport(
         }
     }
 
+    private void refuseUnlocked(Hold hold, RestorePlan rules) throws InvalidRequestException {
+        if (!hold.equals(Hold.NONE) && !rules.present().holds()) {
+            throw new InvalidRequestException("the source has locked it, and bucket '" + bucket.name()
+                    + "' allows no holds. Turn holds on, and import again");
+        }
+    }
+
     private void write(S3Source.Download object, InputStream bytes, PutOptions put) throws IOException {
         if (object.sizeBytes() <= MAX_ARRAY_BYTES) {
             bucket.put(object.key(), bytes.readNBytes((int) object.sizeBytes()), put);
@@ -166,6 +171,47 @@ record ObjectImport(
             bucket.versions().replaceNotes(file, mark.withTagsOf(wanted).addTo(wanted), false);
         }
         return result(file, Outcome.RETAGGED, "");
+    }
+
+    /** A hold changes nothing that a listing shows. */
+    private Result followHold(S3Source.Listed listed, FileInfo file, Result ofTags) throws IOException {
+        return ofTags.outcome() == Outcome.SKIPPED ? ofTags : addHold(source.holdOf(listed), file, ofTags);
+    }
+
+    /** Ends no hold, because it may have been placed here. Makes none longer in COMPLIANCE than one of the sides has it. */
+    private Result addHold(Hold theirs, FileInfo listed, Result before) throws IOException {
+        Hold ofListed = listed.notes().hold();
+        if (retains(ofListed, theirs) && (ofListed.legal() || !theirs.legal())) {
+            return before;
+        }
+        refuseUnlocked(theirs, plan.get());
+        FileInfo file = bucket.versions()
+                .find(listed.key(), Optional.of(listed.version()))
+                .orElseThrow(() -> new PreconditionFailedException("the file was removed meanwhile"))
+                .file();
+        Hold ours = file.notes().hold();
+        boolean takesTheirs = !retains(ours, theirs)
+                && (retains(theirs, ours) || !ours.until().isAfter(clock.wall()));
+        Hold wanted = (takesTheirs ? theirs : ours).withLegal(ours.legal() || theirs.legal());
+        if (!options.isDryRun() && !wanted.equals(ours)) {
+            boolean changesMode = ours.mode() == Hold.Mode.GOVERNANCE && wanted.mode() == Hold.Mode.COMPLIANCE;
+            bucket.versions().replaceNotes(file, file.notes().withHold(wanted), changesMode);
+        }
+        if (!retains(wanted, theirs)) {
+            return result(
+                    file,
+                    Outcome.KEPT,
+                    "the source retains it in the mode " + theirs.mode() + " until " + theirs.until()
+                            + ", and the file has a retention of another mode. Change that yourself");
+        }
+        return before.outcome() == Outcome.KEPT
+                ? before
+                : result(file, Outcome.RETAGGED, "it gets the hold of the source");
+    }
+
+    /** Whether the first retention is at least as long and as strict as the second. */
+    private static boolean retains(Hold one, Hold other) {
+        return one.mode().compareTo(other.mode()) >= 0 && !one.until().isBefore(other.until());
     }
 
     /** For a file that came another way, as by rclone or a restore. With a mark, the next import need not compare it again. */

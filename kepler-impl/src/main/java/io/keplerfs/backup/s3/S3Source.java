@@ -12,12 +12,10 @@ import java.io.Closeable;
 import java.io.IOException;
 import java.io.InputStream;
 import java.time.Instant;
-import java.time.format.DateTimeParseException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.function.Function;
 import java.util.regex.Pattern;
 
 /**
@@ -79,6 +77,7 @@ public final class S3Source {
     private final S3Sender sender;
     private final SiteListing listing;
     private final SourceTags tags;
+    private final SourceHolds holds;
 
     /** Sends no request yet. The caller closes the link. */
     public S3Source(TargetLink link, String bucket) {
@@ -89,6 +88,7 @@ public final class S3Source {
         this.sender = new S3Sender(link, place, site, S3Site.STALL);
         this.listing = new SiteListing(sender, S3Site.PAGE_KEYS, place.isAws());
         this.tags = new SourceTags(sender, site);
+        this.holds = new SourceHolds(sender, site);
     }
 
     /** Host and path of the bucket. */
@@ -139,7 +139,7 @@ public final class S3Source {
         } else if (head.isArchived()) {
             throw new InvalidRequestException(ErrorAnswer.archivedIn(site));
         }
-        return Optional.of(new Protection(!encryptionIn(head).isEmpty(), holdIn(head)));
+        return Optional.of(new Protection(!encryptionIn(head).isEmpty(), holdIn(object, head)));
     }
 
     private String notFound() {
@@ -185,7 +185,7 @@ public final class S3Source {
                 stored.sizeBytes(),
                 etag,
                 description,
-                holdIn(head),
+                holdIn(object, head),
                 head.headers().firstValue("Server").equals(Optional.of("KeplerFS")),
                 !encryption.isEmpty(),
                 encryption.startsWith("aws:kms"),
@@ -194,22 +194,30 @@ public final class S3Source {
                         .continuing(answer.body())));
     }
 
-    /** A server leaves these headers out for a key that may not read retentions and legal holds. */
-    private Hold holdIn(ObjectHead head) throws InvalidRequestException {
-        Function<String, String> lock =
-                name -> head.headers().firstValue("x-amz-object-lock-" + name).orElse("");
-        Hold legal = Hold.NONE.withLegal(lock.apply("legal-hold").equals("ON"));
-        if (lock.apply("mode").isEmpty()) {
-            return legal;
-        }
-        try {
-            Instant until = Instant.parse(lock.apply("retain-until-date"));
-            return until.isAfter(link.clock().wall())
-                    ? legal.withRetention(Hold.Mode.valueOf(lock.apply("mode")), until)
-                    : legal;
-        } catch (DateTimeParseException | IllegalArgumentException unknown) {
-            throw new InvalidRequestException(site + " sends a retention that cannot be read", unknown);
-        }
+    /**
+     * Asks whether the bucket has Object Lock. If so, each later call that tells a hold fails for an access key that may not read it.
+     *
+     * @param isExpected what to assume if the server does not tell
+     * @return whether objects may have holds
+     */
+    public boolean findObjectLock(boolean isExpected) throws IOException {
+        return ofBucket(() -> {
+            holds.findLock(isExpected);
+            return holds.mayExist();
+        });
+    }
+
+    /** The present hold of an object. It takes no request at a bucket without Object Lock. */
+    public Hold holdOf(Listed object) throws IOException {
+        return holds.mayExist()
+                ? holdIn(object, ofObject(() -> ObjectHead.of(sender, object.key(), Optional.empty())))
+                : Hold.NONE;
+    }
+
+    private Hold holdIn(Listed object, ObjectHead head) throws IOException {
+        return head.status() / 100 == 2
+                ? ofObject(() -> holds.read(object.key(), head, link.clock().wall()))
+                : Hold.NONE;
     }
 
     /** The lengths of the parts in which the object was uploaded. Empty if the server does not tell them. */

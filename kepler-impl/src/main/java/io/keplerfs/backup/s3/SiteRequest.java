@@ -104,7 +104,13 @@ record SiteRequest(String method, String name, Map<String, String> parameters, M
     }
 
     private String operation() {
-        if (name.isEmpty()) {
+        if (parameters.containsKey("object-lock")) {
+            return "GetObjectLockConfiguration";
+        } else if (parameters.containsKey("retention")) {
+            return "GetObjectRetention";
+        } else if (parameters.containsKey("legal-hold")) {
+            return "GetObjectLegalHold";
+        } else if (name.isEmpty()) {
             return parameters.containsKey("versioning")
                     ? "GetBucketVersioning"
                     : parameters.containsKey("versions") ? "ListObjectVersions" : "ListObjectsV2";

@@ -496,6 +496,92 @@ class BucketImportTest {
         assertThat(file("retained").notes().hold()).isEqualTo(Hold.NONE.withRetention(Hold.Mode.GOVERNANCE, until));
     }
 
+    private void allowHolds() throws IOException {
+        cluster.changeBucket(
+                "photos",
+                settings ->
+                        settings.withVersioning(BucketSettings.Versioning.ON).withHolds());
+    }
+
+    private static Map<String, String> retention(Hold.Mode mode, Instant until) {
+        return Map.of("x-amz-object-lock-mode", mode.name(), "x-amz-object-lock-retain-until-date", until.toString());
+    }
+
+    @Test
+    void aHoldThatIsPlacedBetweenTwoImportsArrivesOrFails() throws IOException {
+        source.hasObjectLock = true;
+        SourceMock.Stored late = source.put("late", "x");
+        assertThat(run(plain)).isEqualTo("late COPIED");
+        late.headers = Map.of("x-amz-object-lock-legal-hold", "ON");
+        assertThat(run(plain)).isEqualTo("late FAILED");
+        assertThat(results.get("late").detail()).contains("Turn holds on");
+
+        allowHolds();
+        assertThat(run(plain.withDryRun(true))).isEqualTo("late RETAGGED");
+        assertThat(file("late").notes().hold()).isEqualTo(Hold.NONE);
+        assertThat(run(plain)).isEqualTo("late RETAGGED");
+        assertThat(run(plain)).isEqualTo("late UNCHANGED");
+        late.headers = Map.of();
+        assertThat(run(plain)).isEqualTo("late UNCHANGED");
+        assertThat(file("late").notes().hold()).isEqualTo(Hold.NONE.withLegal(true));
+
+        source.put("late", "newer");
+        assertThat(run(plain)).isEqualTo("late COPIED");
+    }
+
+    @Test
+    void aRetentionOnlyGrowsAndNeverBeyondThatOfTheSource() throws IOException {
+        Instant until = Instant.parse("2999-01-01T00:00:00Z");
+        source.hasObjectLock = true;
+        allowHolds();
+        SourceMock.Stored object = source.put("a", "x");
+        object.headers = retention(Hold.Mode.GOVERNANCE, until);
+        photos.put("a", object.bytes);
+        assertThat(run(plain)).isEqualTo("a RETAGGED");
+
+        object.headers = retention(Hold.Mode.GOVERNANCE, until.minusSeconds(1));
+        assertThat(run(plain)).isEqualTo("a UNCHANGED");
+        object.headers = retention(Hold.Mode.COMPLIANCE, until.minusSeconds(1));
+        assertThat(run(plain)).isEqualTo("a KEPT");
+        assertThat(file("a").notes().hold()).isEqualTo(Hold.NONE.withRetention(Hold.Mode.GOVERNANCE, until));
+
+        object.headers = retention(Hold.Mode.COMPLIANCE, until);
+        assertThat(run(plain)).isEqualTo("a RETAGGED");
+        object.headers = retention(Hold.Mode.GOVERNANCE, until.plusSeconds(1));
+        assertThat(run(plain)).isEqualTo("a KEPT");
+        assertThat(file("a").notes().hold()).isEqualTo(Hold.NONE.withRetention(Hold.Mode.COMPLIANCE, until));
+    }
+
+    @Test
+    void aHoldThatTheSourceHidesFailsItsObject() throws IOException {
+        source.hasObjectLock = true;
+        allowHolds();
+        source.put("a", "x");
+        assertThat(run(plain)).isEqualTo("a COPIED");
+        source.put("b", "x").headers = Map.of("x-amz-object-lock-legal-hold", "ON");
+        source.hidesLocks = true;
+
+        assertThat(run(plain.withDryRun(true))).isEqualTo("a FAILED, b FAILED");
+        assertThat(run(plain)).isEqualTo("a FAILED, b FAILED");
+        assertThat(results.get("b").detail()).contains("s3:GetObjectRetention", "s3:GetObjectLegalHold");
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void aSourceWithoutObjectLockIsNotAskedForHolds(boolean hidesLocks) throws IOException {
+        source.hidesLocks = hidesLocks;
+        source.put("a", "x");
+        assertThat(run(plain)).isEqualTo("a COPIED");
+        source.requests.clear();
+        assertThat(run(plain)).isEqualTo("a UNCHANGED");
+        assertThat(source.requests).noneMatch(request -> request.matches("\\w+ /photos/a(?!\\?tagging).*"));
+
+        allowHolds();
+        source.put("b", "x");
+        assertThat(run(plain)).isEqualTo("a UNCHANGED, b COPIED");
+        assertThat(source.requests).noneMatch(request -> request.matches(".*(retention|legal-hold).*"));
+    }
+
     @Test
     void tagsAreNeverLostInSilence() throws IOException {
         source.name = "a server that does not count tags";

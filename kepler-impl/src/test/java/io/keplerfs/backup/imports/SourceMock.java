@@ -63,6 +63,11 @@ final class SourceMock implements AutoCloseable {
     volatile Comparator<String> order = Comparator.naturalOrder();
     volatile String name = "MinIO";
     volatile boolean deniesTags;
+    volatile boolean hasObjectLock;
+
+    /** As for a key that may only list and get. */
+    volatile boolean hidesLocks;
+
     volatile int pageKeys = 2;
     volatile boolean isDown;
     volatile Optional<Transcoding> transcoding = Optional.empty();
@@ -121,6 +126,8 @@ final class SourceMock implements AutoCloseable {
             refuse(exchange, 503, "ServiceUnavailable");
         } else if (!path.startsWith("/photos")) {
             refuse(exchange, 404, "NoSuchBucket");
+        } else if (!Collections.disjoint(query.keySet(), List.of("object-lock", "retention", "legal-hold"))) {
+            serveLock(exchange, key);
         } else if (key.isEmpty()) {
             reply(
                     exchange,
@@ -145,6 +152,20 @@ final class SourceMock implements AutoCloseable {
         }
     }
 
+    /** The hold of an object is in its headers, so only one without a hold is asked for it. */
+    private void serveLock(HttpExchange exchange, String key) throws IOException {
+        if (hidesLocks) {
+            refuse(exchange, 403, "AccessDenied");
+        } else if (!key.isEmpty()) {
+            refuse(exchange, 404, "NoSuchObjectLockConfiguration");
+        } else if (hasObjectLock) {
+            Xml enabled = Xml.of("ObjectLockConfiguration").with("ObjectLockEnabled", "Enabled");
+            reply(exchange, 200, enabled.toDocument());
+        } else {
+            refuse(exchange, 404, "ObjectLockConfigurationNotFoundError");
+        }
+    }
+
     private void read(HttpExchange exchange, Stored object) throws IOException {
         if (object == null) {
             refuse(exchange, 404, "NoSuchKey");
@@ -157,6 +178,12 @@ final class SourceMock implements AutoCloseable {
             return;
         }
         object.headers.forEach(exchange.getResponseHeaders()::set);
+        if (hasObjectLock) {
+            exchange.getResponseHeaders().set("x-amz-version-id", "1");
+        }
+        if (hidesLocks) {
+            exchange.getResponseHeaders().keySet().removeIf(header -> header.contains("-object-lock-"));
+        }
         exchange.getResponseHeaders().set("ETag", '"' + object.etag + '"');
         if (transcoding.isPresent() && transcode(exchange, object, transcoding.get())) {
             return;
