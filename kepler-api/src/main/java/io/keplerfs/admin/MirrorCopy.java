@@ -196,7 +196,8 @@ public interface MirrorCopy extends AutoCloseable {
      *     the mirror keeps up. Empty if the backup has no index. A clean restore then does not show that
      *     no file is missing
      * @param differingSettings the settings in which the bucket differs from the backup after the call, such as {@code policy}, each
-     *     with a sentence that says how. They do not keep the report from being clean
+     *     with a sentence that says how. They do not keep the report from being clean. {@code hold of files} says that files
+     *     have replaced those of a bucket with holds, and lack their legal holds and retentions
      * @param appliedSettings the settings of an existing bucket that {@link RestoreOptions#withApplySettings} has changed
      */
     record Report(

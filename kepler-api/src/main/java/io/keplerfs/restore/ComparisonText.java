@@ -8,6 +8,13 @@ import java.util.Optional;
 
 /** Puts the comparison of a bucket with its backup into words, which are the same for every command. */
 public final class ComparisonText {
+    /** Is among the differing settings if files of a bucket with holds have replaced their originals, and so lack their holds. */
+    public static final String HOLDS = "hold of files";
+
+    public static final String LOST_HOLDS =
+            "the original bucket allowed holds, and the legal holds and retentions of its files do not come back, so files that were locked"
+                    + " can be removed. Set their holds again before applications start";
+
     private ComparisonText() {}
 
     /** A sentence without its full stop. */

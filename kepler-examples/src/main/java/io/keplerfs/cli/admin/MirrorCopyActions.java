@@ -247,7 +247,7 @@ final class MirrorCopyActions {
                 () -> asJson(report, json));
         showComparison(report, output);
         warnWithoutMirror(cluster, bucket, NOT_RUNNING, output);
-        return (report.isClean() ? ExitCode.OK : ExitCode.FAILED).code();
+        return exitCodeOf(report);
     }
 
     int verify(KeplerCluster cluster, String bucket, Target target, boolean bytes, Output output) throws IOException {
@@ -391,7 +391,12 @@ final class MirrorCopyActions {
                     + ". Tampering with them would not show. 'kepler mirror resume BUCKET " + target.name()
                     + " --from all' adds missing MACs, and a restore with --require-mac refuses such copies");
         }
-        return (report.isClean() ? ExitCode.OK : ExitCode.FAILED).code();
+        return exitCodeOf(report);
+    }
+
+    private int exitCodeOf(MirrorCopy.Report report) {
+        boolean hasLostHolds = !isDryRun && report.differingSettings().containsKey(ComparisonText.HOLDS);
+        return (report.isClean() && !hasLostHolds ? ExitCode.OK : ExitCode.FAILED).code();
     }
 
     /** A wrong address or key of the node fails here, and gets the usual advice. */

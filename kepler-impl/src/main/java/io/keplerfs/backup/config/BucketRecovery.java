@@ -298,6 +298,13 @@ record BucketRecovery(
                 BucketRecovery::actionOfRestored,
                 listener -> copy.restoreWithAdvice(options, listener.andThen(steps.counterOfFiles()), warnings)
                         .report());
+        if (report.differingSettings().containsKey(ComparisonText.HOLDS)) {
+            // No backup can pass this check, so it fails no dry run.
+            steps.report(
+                    steps.isDryRun() ? Action.KEEP : Action.WAIT,
+                    ComparisonText.HOLDS + " in " + bucket,
+                    ComparisonText.LOST_HOLDS);
+        }
         boolean hasFailed =
                 report.counts().keySet().stream().anyMatch(outcome -> outcome.needsALook() && outcome != Outcome.KEPT);
         if (report.count(Outcome.KEPT) > 0) {

@@ -27,6 +27,7 @@ import io.keplerfs.backup.site.VersionList;
 import io.keplerfs.base.encryption.CopyNotes;
 import io.keplerfs.base.rules.CopyGrants;
 import io.keplerfs.follow.targets.FollowClock;
+import io.keplerfs.restore.ComparisonText;
 import io.keplerfs.restore.RestoreDestination;
 import io.keplerfs.restore.RestorePlan;
 import io.keplerfs.restore.UserFiles;
@@ -133,8 +134,11 @@ public final class MirrorPromotion {
             bucket.delete(SiteKeys.CLAIM);
             after = destination.change(MirrorPromotion::withPolicyInForce);
         }
-        return new MirrorCopy.Report(
-                files.counts(), files.bytes(), completeAt, plan.differences(after), plan.applied(after));
+        Map<String, String> differing = plan.differences(after);
+        if (claim.settings().holds() && !files.counts().isEmpty()) {
+            differing.put(ComparisonText.HOLDS, ComparisonText.LOST_HOLDS);
+        }
+        return new MirrorCopy.Report(files.counts(), files.bytes(), completeAt, differing, plan.applied(after));
     }
 
     private static BucketSettings withPolicyInForce(BucketSettings now) {

@@ -24,6 +24,7 @@ import io.keplerfs.base.rules.CopyGrants;
 import io.keplerfs.folder.PrefixWatch;
 import io.keplerfs.follow.feed.MirrorStart;
 import io.keplerfs.follow.targets.FollowClock;
+import io.keplerfs.restore.ComparisonText;
 import io.keplerfs.restore.InnerCopy;
 import io.keplerfs.restore.RestoreDestination;
 import io.keplerfs.restore.RestorePlan;
@@ -336,6 +337,14 @@ record MirrorRestore(
             new BackupComparison(cluster.bucket(name), found.orElseThrow(), claim, site, walk, proof)
                     .eachLeftover(rebuiltBefore, left -> warnings.accept(left.key() + ": " + left.detail()));
         }
+        // An interrupted attempt may have written every file, and has told nothing.
+        long written = report.count(MirrorCopy.Outcome.RESTORED)
+                + (stage == Stage.RESTORING ? report.count(MirrorCopy.Outcome.EQUAL) : 0);
+        boolean losesHolds = replacesOriginal
+                && !isTest
+                && exact.isEmpty()
+                && written > 0
+                && claim.orElseThrow().settings().holds();
         InnerCopy.Role ofOthers = isTest ? InnerCopy.Role.DRILL : InnerCopy.Role.SUCCESSOR;
         return describe(
                 report,
@@ -344,6 +353,7 @@ record MirrorRestore(
                 plan,
                 finish(destination, plan, report, leavesMarks),
                 grants,
+                losesHolds,
                 ownsBackup ? InnerCopy.Role.OWNER : ofOthers);
     }
 
@@ -390,7 +400,7 @@ record MirrorRestore(
         }
     }
 
-    /** Adds the settings and the ACLs that differ to the report. */
+    /** Adds the settings, ACLs and holds that differ to the report. */
     private InnerCopy.Restored describe(
             MirrorCopy.Report report,
             RestorePlan.Backup latest,
@@ -398,6 +408,7 @@ record MirrorRestore(
             RestorePlan plan,
             BucketSettings after,
             RestoredGrants grants,
+            boolean losesHolds,
             InnerCopy.Role role) {
         RestorePlan whole = new RestorePlan(latest, name, after, true, false);
         Map<String, String> differing = whole.differences(after);
@@ -410,6 +421,9 @@ record MirrorRestore(
                                     + ". It grants access that may not have been in effect at that time, so applying it can make private files public"));
         }
         grants.difference().ifPresent(how -> differing.put("ACL of files", how));
+        if (losesHolds) {
+            differing.put(ComparisonText.HOLDS, ComparisonText.LOST_HOLDS);
+        }
         return new InnerCopy.Restored(
                 new MirrorCopy.Report(
                         report.counts(), report.bytes(), report.completeAt(), differing, plan.applied(after)),

@@ -227,6 +227,21 @@ class ConfigBackupTest {
     }
 
     @Test
+    void anApplySaysOnceThatTheFilesLackTheirHolds() {
+        BucketSettings locked = BucketSettings.DEFAULTS
+                .withVersioning(BucketSettings.Versioning.ON)
+                .withHolds();
+        tell(8, Optional.of(locked), story -> {
+            SavedConfig saved = story.export(story.old);
+            assertThat(subjects(saved.compare(story.fresh, RESTORE), Action.KEEP))
+                    .contains("hold of files in photos");
+            assertThat(subjects(story.apply(saved, RESTORE), Action.WAIT)).containsExactly("hold of files in photos");
+            story.assertHas(saved);
+            assertThat(story.apply(saved, RESTORE)).isEmpty();
+        });
+    }
+
+    @Test
     void noFileIsRestoredIntoABucketThatLacksItsProtection() {
         tell(8, story -> {
             story.old.changeBucket("photos", settings -> settings.withNote(S3Notes.POLICY, policy("Deny", "photos")));

@@ -227,6 +227,17 @@ class SecondSiteTest {
     }
 
     @Test
+    void aPromotionSaysThatTheFilesLackTheirHolds() {
+        simulate(1, NAME, true, () -> {
+            first.changeBucket(
+                    NAME,
+                    now -> now.withVersioning(BucketSettings.Versioning.ON).withHolds());
+            change();
+            assertThat(promote(NAME, false, finding -> {}).differingSettings()).containsOnlyKeys("hold of files");
+        });
+    }
+
+    @Test
     void aBucketWithAnotherNameGoesOnIgnoringTheGrantsThatThePolicyDenied() {
         simulate(1, "copy", true, () -> {
             assertThat(promote("copy", false, finding -> {}).differingSettings())
