@@ -122,7 +122,7 @@ final class Request {
         return Optional.empty();
     }
 
-    /** Whether it is the put that no version can meet, and that succeeds only as the repetition of a copy. */
+    /** Whether it is the put that no version can meet, and that succeeds only as the repetition of a copy. A helper may make that later. */
     private boolean asksForCopy() {
         return name().equals("putAsync")
                 && arguments[arguments.length - 1] instanceof PutOptions options
@@ -274,7 +274,7 @@ final class Request {
         if (answer == null) {
             answer = told;
             wasRefused = failure != null;
-        } else if (hasLedger && !(failure == null && isSentAnew())) {
+        } else if (hasLedger && !(failure == null && wasRefused && (asksForCopy() || isSentAnew()))) {
             pool.world.count("second answer");
             if (!answer.equals(told)) {
                 pair.otherAnswers.add("%s as %s got '%s', and at %.4f through %s '%s' %s"
@@ -293,7 +293,7 @@ final class Request {
     /** After a refusal, a restore sends its id again as a new write. A copy of the refused request then learns of that write. */
     private boolean isSentAnew() {
         Request last = pair.lastDeclared.getOrDefault(id, this);
-        return wasRefused && last != this && last.firstSentMillis > firstSentMillis;
+        return last != this && last.firstSentMillis > firstSentMillis;
     }
 
     /** A fast write is answered before any owner is asked. */
