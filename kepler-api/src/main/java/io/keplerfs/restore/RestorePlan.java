@@ -160,7 +160,9 @@ public final class RestorePlan {
     private boolean bringsDenials(BucketSettings settings) {
         return hasOtherName
                 && wanted.notes().containsKey(S3Notes.POLICY)
-                && (appliesSettings || isEqual(wanted, settings, S3Notes.POLICY));
+                && (appliesSettings
+                        || isEqual(wanted, settings, S3Notes.POLICY)
+                        || backup.bucket.equals(settings.notes().get(RESTORED_FROM)));
     }
 
     /** What a new bucket begins with. A drill must not open a second time what the owner of the original may have closed. */
@@ -208,9 +210,10 @@ public final class RestorePlan {
         return withNotes(wanted, now.withoutNote(RESTORING), note -> setsRules && comesLast(note));
     }
 
-    /** The settings after a restore of some files, which sets no rules. A new bucket may wait for the restore of all files. */
+    /** The settings after a restore of some files, which sets no rules. A new bucket may wait for the restore of all files, unless it is a spare one, whose denials must hold. */
     public BucketSettings afterSelection(BucketSettings now) {
-        boolean waits = backup.tool != Tool.RESTORE && (isNew || found.notes().containsKey(RESTORING));
+        boolean isSpare = backup.tool == Tool.RESTORE || (hasOtherName && backup.hasOriginal);
+        boolean waits = !isSpare && (isNew || found.notes().containsKey(RESTORING));
         return bringsDenials(now) && !waits ? now.withoutNote(RESTORING) : now;
     }
 

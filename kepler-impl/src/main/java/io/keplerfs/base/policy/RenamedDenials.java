@@ -61,7 +61,8 @@ public record RenamedDenials(String original, String name) {
             return List.of(arn);
         }
         Set<String> rests = Set.of(arn.substring(PolicyJson.S3_ARN.length()));
-        for (char letter : original.toCharArray()) {
+        for (int at = 0; at < original.length(); at++) {
+            char letter = original.charAt(at);
             Set<String> next = new TreeSet<>();
             for (String rest : rests) {
                 String plain = rest.replaceFirst("^\\*+", "");

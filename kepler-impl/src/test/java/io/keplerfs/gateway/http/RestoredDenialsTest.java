@@ -124,6 +124,34 @@ class RestoredDenialsTest {
     }
 
     @Test
+    void aDrillOfOneFolderHasTheDenials() throws IOException {
+        create(BucketSettings.DEFAULTS, "s3:*", "hr/*");
+        mirror(embedded, copies);
+
+        new SiteCopy(root, spare, new KeplerSite(embedded, copies), link)
+                .restore(RestoreOptions.defaults().withPrefix("hr/"), finding -> {});
+
+        assertOnlyTheDenialHolds();
+    }
+
+    @Test
+    void aRepeatedDrillGetsANewDenial() throws IOException {
+        create(BucketSettings.DEFAULTS, "s3:*", "other-folder/*");
+        mirror(embedded, copies);
+        MirrorCopy drill = new SiteCopy(root, spare, new KeplerSite(embedded, copies), link);
+        drill.restore(RestoreOptions.defaults(), finding -> {});
+        embedded.changeBucket(
+                name,
+                now -> now.withNote(
+                        S3Notes.POLICY, now.notes().get(S3Notes.POLICY).replace("other-folder/", "hr/")));
+        mirror(embedded, copies);
+
+        drill.restore(RestoreOptions.defaults(), finding -> {});
+
+        assertOnlyTheDenialHolds();
+    }
+
+    @Test
     void aRestoreIntoAnotherBucketHasTheDenialsAndCanBeRepeated() throws IOException {
         create(VERSIONED, "s3:PutObject", "hr/*");
         PastFolder past = PastFolder.of(root, name, "", Instant.now().plusSeconds(1));
