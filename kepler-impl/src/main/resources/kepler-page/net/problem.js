@@ -32,6 +32,9 @@ function unauthorized({ detail }) {
 /** The node cannot tell what became of a write, because later ones have replaced it. Asking again never helps. */
 const OVERTAKEN = /an earlier attempt (may have|has written)/;
 
+/** A proxy lists how many bytes each node has got. One before the last may have made the change. */
+const EARLIER_BYTES = /[1-9]\d* ?[,:]/;
+
 /** A node also tells programmers what to call, in parentheses after a setting or a command. */
 const FOR_PROGRAMMERS = / \(without a gateway([^()]|\(\))*\)|(?<=[A-Z_]{4}|') \([a-z]+([A-Z][a-z]+)+\)/g;
 
@@ -59,7 +62,9 @@ export class Problem extends Error {
       if (status === 504 && OVERTAKEN.test(body.detail)) {
         return Object.assign(new Problem('precondition-failed', body), { wasOvertaken: true });
       }
-      return new Problem(body.type.split(':').pop(), body, Number(headers.get('Retry-After')) * 1000 || 0);
+      const kind = body.type.split(':').pop();
+      const wasRepeated = EARLIER_BYTES.test(headers.get('X-Kepler-Upstream-Bytes') ?? '');
+      return new Problem(kind === 'unavailable' && wasRepeated ? 'indeterminate' : kind, body, Number(headers.get('Retry-After')) * 1000 || 0);
     }
     const detail = `A proxy answered with status ${status}. A change may have happened all the same. Ask whoever runs it`;
     return new Problem([502, 503, 504].includes(status) ? 'unreachable' : 'proxy', { detail });

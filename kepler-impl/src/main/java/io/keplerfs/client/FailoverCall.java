@@ -29,7 +29,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>The call tries the next gateway if nothing was changed (no connection, 503 or 507 of a gateway) or if the request is repeatable, as long as
  * its body can be sent again. Each gateway is tried once. If an open connection broke, it is tried once more, because the
- * connection may have been an old one. So is a gateway whose 503 has {@code Retry-After: 0}, and one whose request or response
+ * connection may have been an old one. So is a gateway whose 503 has {@code Retry-After: 0}, a proxy that has answered 502 and may have further nodes, and one whose request or response
  * was damaged on its way.
  *
  * <p>All attempts share one deadline, with two exceptions. Each attempt at a long upload has the whole timeout. And a gateway that stays
@@ -38,6 +38,7 @@ import org.jspecify.annotations.Nullable;
  * <p>After the response to a write was lost, here or at a proxy that tells so, the call can no longer fail with "nothing was changed".
  */
 final class FailoverCall<T> {
+    private static final int BAD_GATEWAY = 502;
     private static final int UNAVAILABLE = 503;
     private static final int NO_SPACE = 507;
     /**
@@ -214,6 +215,9 @@ final class FailoverCall<T> {
             }
         } else {
             selector.answered(attempt.gateway());
+            if (response.code() == BAD_GATEWAY && triedTwice.add(attempt.gateway())) {
+                candidates.addLast(attempt.gateway());
+            }
         }
         mayHaveHappened |= request.write().isPresent()
                 && attempt.mayHaveArrived()

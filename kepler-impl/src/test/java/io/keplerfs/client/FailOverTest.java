@@ -13,6 +13,7 @@ import io.keplerfs.Credentials;
 import io.keplerfs.DeleteOptions;
 import io.keplerfs.GetOptions;
 import io.keplerfs.IndeterminateException;
+import io.keplerfs.ListOptions;
 import io.keplerfs.NotFoundException;
 import io.keplerfs.PutOptions;
 import io.keplerfs.UnavailableException;
@@ -425,6 +426,16 @@ class FailOverTest {
                 .isInstanceOf(IndeterminateException.class);
         assertThat(request(gateways.b()).getHeaders().get("X-Kepler-Version-Id"))
                 .isEqualTo(ETAG);
+    }
+
+    @Test
+    void aProxyThatHasMetADeadNodeGetsASecondRequest() throws Exception {
+        gateways.a().enqueue(ofProxy(502, "text/html"));
+        gateways.b().enqueue(ofProxy(502, "text/html"));
+        gateways.a().enqueue(problem(404, "not-found", "there is no bucket").build());
+
+        assertThatThrownBy(() -> gateways.reports().listPage(ListOptions.prefix("")))
+                .isInstanceOf(NotFoundException.class);
     }
 
     @ParameterizedTest
