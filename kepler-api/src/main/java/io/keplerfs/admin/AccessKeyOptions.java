@@ -71,7 +71,7 @@ public record AccessKeyOptions(
         return new AccessKeyOptions(name, rights, expiresAt, Optional.of(value), user);
     }
 
-    /** Lets the key act as this user. It gets everything that the user owns or was granted over S3. */
+    /** Lets the key act as this user. It gets what the user was granted over S3, and what the user owns as far as its rights allow. */
     public AccessKeyOptions withUser(User value) {
         return new AccessKeyOptions(name, rights, expiresAt, disabled, Optional.of(value));
     }

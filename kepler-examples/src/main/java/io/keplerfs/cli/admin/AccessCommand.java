@@ -37,7 +37,7 @@ import picocli.CommandLine.Parameters;
             "  kepler access new app --read 'logs-*' --write uploads   print a new key, which is shown only once",
             "  kepler access list",
             "  kepler access change ID --read '*' --write ''            read everywhere, write nowhere",
-            "  kepler access new app2 --user-id ID                      a second key for the user of key ID",
+            "  kepler access new app2 --buckets '*' --user-id ID        a second key for the user of key ID",
             "  kepler access remove ID",
             "  kepler access import ID --read photos < secret.txt       keep an id and a secret that clients have"
         })

@@ -55,7 +55,7 @@ final class AccessKeyFlags {
             names = "--user-id",
             paramLabel = "ID",
             description =
-                    "The user as which the key acts over S3, with all that the user owns. Default: the id of the key.")
+                    "The user as which the key acts over S3. Its permissions limit what it may do as an owner. Default: the id of the key.")
     private Optional<String> userId = Optional.empty();
 
     @Option(names = "--display-name", paramLabel = "NAME", description = "The name that S3 shows for the user.")

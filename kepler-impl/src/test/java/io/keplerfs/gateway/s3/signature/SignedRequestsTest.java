@@ -9,6 +9,8 @@ import io.keplerfs.KeplerNode;
 import io.keplerfs.admin.AccessKeyOptions;
 import io.keplerfs.admin.AccessKeys;
 import io.keplerfs.admin.ClusterAdmin;
+import io.keplerfs.admin.Right;
+import io.keplerfs.admin.Rights;
 import io.keplerfs.admin.User;
 import io.keplerfs.base.s3.SigningKey;
 import io.keplerfs.gateway.s3.S3Client;
@@ -17,6 +19,7 @@ import io.keplerfs.gateway.s3.protocol.S3Error;
 import java.io.IOException;
 import java.time.Instant;
 import java.util.Base64;
+import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -55,7 +58,9 @@ class SignedRequestsTest {
     void aNewKeyWorksAtOnceOnEveryNodeAndActsAsItsUser() throws IOException {
         AccessKeys.Created second = ClusterAdmin.of(S3Cluster.cluster())
                 .accessKeys()
-                .create(AccessKeyOptions.named("second").withUser(User.of("ann")));
+                .create(AccessKeyOptions.named("second")
+                        .withUser(User.of("ann"))
+                        .withRights(new Rights(List.of(new Rights.Grant(Right.BUCKETS, "*")))));
 
         for (KeplerNode node : S3Cluster.NODES) {
             ANN.withKey(second.key().id(), second.secret())
