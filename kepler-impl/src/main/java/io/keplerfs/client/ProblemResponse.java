@@ -20,8 +20,8 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.OptionalLong;
 import java.util.Set;
-import okhttp3.Request;
 import java.util.regex.Pattern;
+import okhttp3.Request;
 import okhttp3.Response;
 
 /**

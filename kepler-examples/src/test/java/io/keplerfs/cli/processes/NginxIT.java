@@ -7,24 +7,23 @@ import static org.awaitility.Awaitility.await;
 
 import com.sun.net.httpserver.HttpServer;
 import io.keplerfs.Bucket;
-import io.keplerfs.IndeterminateException;
-import io.keplerfs.UnavailableException;
-import java.net.InetAddress;
-import java.net.InetSocketAddress;
-import java.util.concurrent.atomic.AtomicBoolean;
 import io.keplerfs.Credentials;
 import io.keplerfs.ForbiddenException;
+import io.keplerfs.IndeterminateException;
 import io.keplerfs.KeplerCluster;
 import io.keplerfs.KeplerNode;
 import io.keplerfs.KeplerOptions;
 import io.keplerfs.ListOptions;
 import io.keplerfs.PutOptions;
+import io.keplerfs.UnavailableException;
 import io.keplerfs.admin.ClusterAdmin;
 import io.keplerfs.cli.content.SeededStream;
 import io.keplerfs.cli.content.Sha256;
 import io.keplerfs.cli.daemon.FreePorts;
 import java.io.IOException;
 import java.io.InputStream;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
@@ -36,6 +35,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -144,7 +144,8 @@ class NginxIT {
         node.createContext("/", exchange -> {
             try (exchange) {
                 if (!exchange.getRequestMethod().equals("DELETE") || !diesNext.getAndSet(false)) {
-                    byte[] problem = "{\"type\":\"urn:keplerfs:problem:unavailable\",\"detail\":\"outage\"}".getBytes(UTF_8);
+                    byte[] problem =
+                            "{\"type\":\"urn:keplerfs:problem:unavailable\",\"detail\":\"outage\"}".getBytes(UTF_8);
                     exchange.getResponseHeaders().add("Content-Type", "application/problem+json");
                     exchange.getResponseHeaders().add("Connection", "close");
                     exchange.sendResponseHeaders(503, problem.length);
@@ -160,7 +161,8 @@ class NginxIT {
     @Test
     void anUnavailableWriteIsIndeterminateOnlyIfAnotherNodeHasGotIt() throws Exception {
         AtomicBoolean diesNext = new AtomicBoolean();
-        running.add(Nginx.asDocumented(home, port, startUnavailableNode(diesNext), startUnavailableNode(diesNext), false));
+        running.add(
+                Nginx.asDocumented(home, port, startUnavailableNode(diesNext), startUnavailableNode(diesNext), false));
         try (KeplerCluster remote = KeplerCluster.connect(
                 "https://127.0.0.1:" + port, Credentials.NONE.trusting(home.resolve("files.crt")))) {
             Bucket box = remote.bucket("box");
