@@ -207,11 +207,13 @@ public final class S3Source {
         });
     }
 
-    /** The present hold of an object. It takes no request at a bucket without Object Lock. */
+    /** The present hold of an object, or none if another version has replaced it since the listing. It takes no request at a bucket without Object Lock. */
     public Hold holdOf(Listed object) throws IOException {
-        return holds.mayExist()
-                ? holdIn(object, ofObject(() -> ObjectHead.of(sender, object.key(), Optional.empty())))
-                : Hold.NONE;
+        if (!holds.mayExist()) {
+            return Hold.NONE;
+        }
+        ObjectHead head = ofObject(() -> ObjectHead.of(sender, object.key(), Optional.empty()));
+        return unquoted(head.etag()).equals(object.etag()) ? holdIn(object, head) : Hold.NONE;
     }
 
     private Hold holdIn(Listed object, ObjectHead head) throws IOException {

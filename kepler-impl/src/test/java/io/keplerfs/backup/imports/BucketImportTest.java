@@ -553,6 +553,21 @@ class BucketImportTest {
     }
 
     @Test
+    void aCopyDoesNotGetTheHoldOfANewerObject() throws IOException {
+        source.hasObjectLock = true;
+        allowHolds();
+        SourceMock.Stored object = source.put("a", "x");
+        assertThat(run(plain)).isEqualTo("a COPIED");
+        object.listedEtag = Optional.of(object.etag);
+        object.etag = "0".repeat(32);
+        object.headers = Map.of("x-amz-object-lock-legal-hold", "ON");
+
+        run(plain);
+
+        assertThat(file("a").notes().hold()).isEqualTo(Hold.NONE);
+    }
+
+    @Test
     void aHoldThatTheSourceHidesFailsItsObject() throws IOException {
         source.hasObjectLock = true;
         allowHolds();

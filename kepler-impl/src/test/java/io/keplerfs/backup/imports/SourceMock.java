@@ -53,6 +53,9 @@ final class SourceMock implements AutoCloseable {
         volatile boolean breaksOnce;
         volatile String refusal = "";
         volatile Callable<?> beforeGet = () -> null;
+
+        /** Stands for an overwrite since the listing. */
+        volatile Optional<String> listedEtag = Optional.empty();
     }
 
     final Map<String, Stored> objects = new ConcurrentHashMap<>();
@@ -266,7 +269,7 @@ final class SourceMock implements AutoCloseable {
             page = page.with(Xml.of("Contents")
                     .with("Key", listedAs.apply(key))
                     .with("Size", object.bytes.length)
-                    .with("ETag", '"' + object.etag + '"')
+                    .with("ETag", '"' + object.listedEtag.orElse(object.etag) + '"')
                     .with("LastModified", Xml.time(object.date)));
         }
         return rest.size() > most ? page.with("NextContinuationToken", rest.get(most - 1)) : page;
