@@ -223,7 +223,9 @@ final class FailoverCall<T> {
                 && attempt.mayHaveArrived()
                 && (problem.leavesOpen(response.code()) || ProblemResponse.wasRepeatedByProxy(response));
         if (mayHaveHappened && !problem.fromGateway()) {
-            boolean repeats = refusal instanceof UnavailableException && request.repeatable() && request.canSendAgain();
+            boolean repeats = (refusal instanceof UnavailableException || response.code() == BAD_GATEWAY)
+                    && request.repeatable()
+                    && request.canSendAgain();
             moveOnOrThrow(refusal instanceof InvalidRequestException ? inDoubt(refusal) : refusal, true, repeats);
             return;
         }

@@ -438,9 +438,23 @@ class FailOverTest {
                 .isInstanceOf(NotFoundException.class);
     }
 
+    @Test
+    void aWriteIsRepeatedUnderItsIdAfterAProxyHasMetADeadNode() throws Exception {
+        gateways.a().enqueue(ofProxy(502, "text/html"));
+        gateways.b().enqueue(GatewaysOnLoopback.stored().build());
+
+        gateways.reports().put("q3", new byte[5], PutOptions.defaults().retryOf(VersionId.parse(ETAG)));
+
+        assertThat(request(gateways.b()).getHeaders().get("X-Kepler-Version-Id"))
+                .isEqualTo(ETAG);
+    }
+
     @ParameterizedTest
     @ValueSource(ints = {302, 400, 403, 409, 412, 415, 416, 500, 502, 503, 504, 507})
     void aProxyMayHavePassedOnAWriteThatItAnswersWith(int status) {
+        gateways.a().enqueue(ofProxy(status, "application/problem+json"));
+        gateways.b().enqueue(ofProxy(status, "text/html"));
+        // Only 502 gets a second request.
         gateways.a().enqueue(ofProxy(status, "application/problem+json"));
         gateways.b().enqueue(ofProxy(status, "text/html"));
 

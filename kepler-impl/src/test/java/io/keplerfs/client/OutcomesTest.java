@@ -135,6 +135,9 @@ class OutcomesTest {
         gateways.a()
                 .enqueue(
                         new MockResponse.Builder().code(502).body("bad gateway").build());
+        gateways.a()
+                .enqueue(
+                        new MockResponse.Builder().code(502).body("bad gateway").build());
         PutOptions options = PutOptions.defaults().retryOf(VersionId.parse(ETAG));
 
         assertThatThrownBy(() -> gateways.reports().put("q3", new byte[5], options))

@@ -45,11 +45,12 @@ class RemoteAppendsTest {
                     .enqueue(problem(400, "invalid-request", "unknown field").build());
             for (int call = 0; call < 2; call++) {
                 gateways.a().enqueue(new MockResponse.Builder().code(502).build());
+                gateways.a().enqueue(new MockResponse.Builder().code(502).build());
                 assertThatThrownBy(() -> bucket.changePath("log", change, retry))
                         .isInstanceOf(IndeterminateException.class);
             }
         }
-        assertThat(gateways.a().getRequestCount()).isEqualTo(6);
+        assertThat(gateways.a().getRequestCount()).isEqualTo(10);
     }
 
     @Test
