@@ -39,6 +39,9 @@ public final class RestorePlan {
     /** This note of a bucket names the other bucket whose copy was restored into it. It lets that restore be repeated. */
     public static final String RESTORED_FROM = "kepler.restored-from";
 
+    /** As {@link #RESTORED_FROM}, but only of a bucket that this restore has set up. A repetition brings it the new denials of the original. */
+    public static final String SPARE_OF = "kepler.spare-of";
+
     /** This note has the time at which a bucket of copies last became the live one. A mirror must adopt such a bucket, even an empty one. */
     public static final String PROMOTED = "kepler.promoted";
 
@@ -162,7 +165,7 @@ public final class RestorePlan {
                 && wanted.notes().containsKey(S3Notes.POLICY)
                 && (appliesSettings
                         || isEqual(wanted, settings, S3Notes.POLICY)
-                        || backup.bucket.equals(settings.notes().get(RESTORED_FROM)));
+                        || backup.bucket.equals(settings.notes().get(SPARE_OF)));
     }
 
     /** What a new bucket begins with. A drill must not open a second time what the owner of the original may have closed. */
@@ -193,6 +196,7 @@ public final class RestorePlan {
         if (isNew) {
             next = withNotes(fresh(), withVersioning(wanted, now), Predicate.not(now.notes()::containsKey));
             next = backup.tool == Tool.RESTORE ? next : next.withNote(RESTORING, "");
+            next = backup.tool == Tool.MIRROR_RESTORE && hasOtherName ? next.withNote(SPARE_OF, backup.bucket) : next;
         }
         if (appliesSettings && backup.tool != Tool.RESTORE) {
             Predicate<String> stays = note -> comesLast(note) || (hasOtherName && note.equals(S3Notes.POLICY));
@@ -355,7 +359,7 @@ public final class RestorePlan {
     /** The settings without mirrors, webhooks and the notes that a cluster writes by itself. A backup has only these. */
     public static BucketSettings portable(BucketSettings settings) {
         return only(settings, settings, note -> switch (note) {
-            case S3Notes.LIFECYCLE_ROUND, ExpiryNote.ROUND, RESTORED_FROM, RESTORING, PROMOTED -> false;
+            case S3Notes.LIFECYCLE_ROUND, ExpiryNote.ROUND, RESTORED_FROM, SPARE_OF, RESTORING, PROMOTED -> false;
             // A user's own note may have one of these two names.
             case ExpiredHistory.NOTE -> ExpiredHistory.of(settings).equals(ExpiredHistory.NONE);
             case "kepler.followers" -> !settings.notes().getOrDefault(note, "").startsWith("{\"format\":");

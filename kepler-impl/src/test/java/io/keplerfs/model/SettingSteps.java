@@ -42,7 +42,8 @@ record SettingSteps(Deployment deployment, String bucket) {
                 .withoutNote(S3Notes.LIFECYCLE_ROUND)
                 .withoutNote(ExpiryNote.ROUND)
                 .withoutNote(ExpiredHistory.NOTE)
-                .withoutNote("kepler.restored-from");
+                .withoutNote("kepler.restored-from")
+                .withoutNote("kepler.spare-of");
     }
 
     String changeOne(Random random) {

@@ -341,7 +341,6 @@ record MirrorRestore(
         long written = report.count(MirrorCopy.Outcome.RESTORED)
                 + (stage == Stage.RESTORING ? report.count(MirrorCopy.Outcome.EQUAL) : 0);
         boolean losesHolds = replacesOriginal
-                && !isTest
                 && exact.isEmpty()
                 && written > 0
                 && claim.orElseThrow().settings().holds();

@@ -77,7 +77,8 @@ class RestorePlanTest {
 
         BucketSettings after = plan.afterFiles(plan.present());
 
-        assertThat(after.withoutNote(RestorePlan.RESTORED_FROM)).isEqualTo(settings(afterwards));
+        assertThat(after.withoutNote(RestorePlan.RESTORED_FROM).withoutNote(RestorePlan.SPARE_OF))
+                .isEqualTo(settings(afterwards));
         assertThat(plan.present().expiry()).isEqualTo(settings(destination).expiry());
         assertThat(fileOf(plan)).isEqualTo(file);
         assertThat(plan.tagOf("md5")).isEqualTo(afterwards.contains("encrypt") ? "" : "md5");

@@ -155,6 +155,9 @@ class RestoredSettingsTest {
         two.cluster.deleteBucket(name);
 
         assertThat(two.restore(name, KEEP.withDryRun(true)).differingSettings()).containsKey("hold of files");
+        assertThat(two.restore(name, KEEP.withDryRun(true).withMaxAge(Duration.ofDays(1)))
+                        .differingSettings())
+                .containsKey("hold of files");
         assertThat(two.restore(name, KEEP).differingSettings()).containsOnlyKeys("hold of files");
         assertThat(two.restore(name, KEEP).differingSettings()).isEmpty();
     }

@@ -176,7 +176,8 @@ class SiteCopyTest {
         assertThat(report.counts()).isEqualTo(Map.of(Outcome.RESTORED, 5L));
         assertThat(hadRules).containsExactly(false);
         assertThat(two.cluster.bucketInfo(restored.name()).settings())
-                .isEqualTo(settings.withNote("kepler.restored-from", two.source.name()));
+                .isEqualTo(settings.withNote("kepler.restored-from", two.source.name())
+                        .withNote("kepler.spare-of", two.source.name()));
         assertThat(keys(restored)).isEqualTo(keys(two.source));
         for (String key : keys(two.source)) {
             assertThat(restored.get(key)).isEqualTo(two.source.get(key));
@@ -336,7 +337,7 @@ class SiteCopyTest {
 
         assertThat(keys(restored)).containsExactly("tmp/a");
         assertThat(two.cluster.bucketInfo(restored.name()).settings().notes())
-                .containsOnlyKeys("colour", "kepler.restored-from");
+                .containsOnlyKeys("colour", "kepler.restored-from", "kepler.spare-of");
     }
 
     @Test

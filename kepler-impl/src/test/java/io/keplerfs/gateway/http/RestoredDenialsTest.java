@@ -152,6 +152,20 @@ class RestoredDenialsTest {
     }
 
     @Test
+    void aBucketInUseKeepsItsPolicyThroughRepeatedRestores() throws IOException {
+        create(BucketSettings.DEFAULTS, "s3:*", "hr/*");
+        mirror(embedded, copies);
+        embedded.createBucket(spare).put("own", new byte[1]);
+        MirrorCopy copy = new SiteCopy(root, spare, new KeplerSite(embedded, copies), link);
+
+        for (int attempt = 0; attempt < 2; attempt++) {
+            copy.restore(RestoreOptions.defaults().withOverwrite(true), finding -> {});
+        }
+
+        assertThat(embedded.bucketInfo(spare).settings().notes()).doesNotContainKey(S3Notes.POLICY);
+    }
+
+    @Test
     void aRestoreIntoAnotherBucketHasTheDenialsAndCanBeRepeated() throws IOException {
         create(VERSIONED, "s3:PutObject", "hr/*");
         PastFolder past = PastFolder.of(root, name, "", Instant.now().plusSeconds(1));
