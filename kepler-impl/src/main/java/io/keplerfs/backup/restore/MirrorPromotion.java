@@ -167,11 +167,8 @@ public final class MirrorPromotion {
     private void requireOnlyCurrentCopies() throws IOException {
         List<String> found = new ArrayList<>();
         for (String name : OF_WHOLE_BACKUP) {
-            for (FileVersion version : bucket.versions().list(name)) {
-                if (!version.marker()) {
-                    found.add(name);
-                    break;
-                }
+            if (hasVersionBelow(name)) {
+                found.add(name);
             }
         }
         if (!found.isEmpty()) {
@@ -181,6 +178,18 @@ public final class MirrorPromotion {
                     + ". Restore the backup instead, with the setting restore-from or with 'kepler mirror restore'."
                     + " If you need none of these objects, remove them with all their versions, and repeat this call");
         }
+    }
+
+    private boolean hasVersionBelow(String prefix) throws IOException {
+        Optional<String> next = Optional.empty();
+        do {
+            Site.Page page = site.listBelow(prefix, true, next);
+            if (page.files().stream().anyMatch(line -> !line.marker())) {
+                return true;
+            }
+            next = page.next();
+        } while (next.isPresent());
+        return false;
     }
 
     /** Returns the time up to which the copies have all changes. */
