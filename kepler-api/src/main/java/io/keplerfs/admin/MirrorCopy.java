@@ -197,7 +197,7 @@ public interface MirrorCopy extends AutoCloseable {
      *     no file is missing
      * @param differingSettings the settings in which the bucket differs from the backup after the call, such as {@code policy}, each
      *     with a sentence that says how. They do not keep the report from being clean. {@code hold of files} says that files
-     *     have replaced those of a bucket with holds, and lack their legal holds and retentions
+     *     have replaced their originals, and may lack the legal holds or retentions of those
      * @param appliedSettings the settings of an existing bucket that {@link RestoreOptions#withApplySettings} has changed
      */
     record Report(

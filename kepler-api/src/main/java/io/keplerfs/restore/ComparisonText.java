@@ -8,12 +8,12 @@ import java.util.Optional;
 
 /** Puts the comparison of a bucket with its backup into words, which are the same for every command. */
 public final class ComparisonText {
-    /** Is among the differing settings if files of a bucket with holds have replaced their originals, and so lack their holds. */
+    /** Is among the differing settings if files have replaced their originals, and may lack the holds of those. */
     public static final String HOLDS = "hold of files";
 
     public static final String LOST_HOLDS =
-            "the original bucket allowed holds, and the legal holds and retentions of its files do not come back, so files that were locked"
-                    + " can be removed. Set their holds again before applications start";
+            "some files may lack the legal hold or the retention of their originals, and could then be removed. Their copies do not tell"
+                    + " the latest one, or this bucket could not take it. Compare the holds with your own records before applications start";
 
     private ComparisonText() {}
 

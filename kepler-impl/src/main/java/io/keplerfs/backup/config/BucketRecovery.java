@@ -299,7 +299,7 @@ record BucketRecovery(
                 listener -> copy.restoreWithAdvice(options, listener.andThen(steps.counterOfFiles()), warnings)
                         .report());
         if (report.differingSettings().containsKey(ComparisonText.HOLDS)) {
-            // No backup can pass this check, so it fails no dry run.
+            // The files are worth restoring without their holds, so this fails no dry run.
             steps.report(
                     steps.isDryRun() ? Action.KEEP : Action.WAIT,
                     ComparisonText.HOLDS + " in " + bucket,

@@ -12,6 +12,7 @@ import io.keplerfs.admin.BucketImport;
 import io.keplerfs.admin.BucketImport.Outcome;
 import io.keplerfs.admin.BucketImport.Result;
 import io.keplerfs.backup.s3.S3Source;
+import io.keplerfs.backup.site.HoldMerge;
 import io.keplerfs.backup.site.Site;
 import io.keplerfs.base.s3.S3Names;
 import io.keplerfs.follow.targets.FollowClock;
@@ -178,10 +179,9 @@ record ObjectImport(
         return ofTags.outcome() == Outcome.SKIPPED ? ofTags : addHold(source.holdOf(listed), file, ofTags);
     }
 
-    /** Ends no hold, because it may have been placed here. Makes none longer in COMPLIANCE than one of the sides has it. */
     private Result addHold(Hold theirs, FileInfo listed, Result before) throws IOException {
-        Hold ofListed = listed.notes().hold();
-        if (retains(ofListed, theirs) && (ofListed.legal() || !theirs.legal())) {
+        HoldMerge ofListed = new HoldMerge(listed.notes().hold(), theirs, clock.wall());
+        if (ofListed.changesNothing() && ofListed.isWhole()) {
             return before;
         }
         refuseUnlocked(theirs, plan.get());
@@ -189,15 +189,11 @@ record ObjectImport(
                 .find(listed.key(), Optional.of(listed.version()))
                 .orElseThrow(() -> new PreconditionFailedException("the file was removed meanwhile"))
                 .file();
-        Hold ours = file.notes().hold();
-        boolean takesTheirs = !retains(ours, theirs)
-                && (retains(theirs, ours) || !ours.until().isAfter(clock.wall()));
-        Hold wanted = (takesTheirs ? theirs : ours).withLegal(ours.legal() || theirs.legal());
-        if (!options.isDryRun() && !wanted.equals(ours)) {
-            boolean changesMode = ours.mode() == Hold.Mode.GOVERNANCE && wanted.mode() == Hold.Mode.COMPLIANCE;
-            bucket.versions().replaceNotes(file, file.notes().withHold(wanted), changesMode);
+        HoldMerge merge = new HoldMerge(file.notes().hold(), theirs, clock.wall());
+        if (!options.isDryRun() && !merge.changesNothing()) {
+            bucket.versions().replaceNotes(file, file.notes().withHold(merge.result()), merge.changesMode());
         }
-        if (!retains(wanted, theirs)) {
+        if (!merge.isWhole()) {
             return result(
                     file,
                     Outcome.KEPT,
@@ -207,11 +203,6 @@ record ObjectImport(
         return before.outcome() == Outcome.KEPT
                 ? before
                 : result(file, Outcome.RETAGGED, "it gets the hold of the source");
-    }
-
-    /** Whether the first retention is at least as long and as strict as the second. */
-    private static boolean retains(Hold one, Hold other) {
-        return one.mode().compareTo(other.mode()) >= 0 && !one.until().isBefore(other.until());
     }
 
     /** For a file that came another way, as by rclone or a restore. With a mark, the next import need not compare it again. */

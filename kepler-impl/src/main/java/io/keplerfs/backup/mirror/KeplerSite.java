@@ -195,8 +195,12 @@ public final class KeplerSite implements Site {
     }
 
     private static Entry entryOf(String key, FileInfo file, Optional<String> version) {
-        String note = file.notes().pairs().getOrDefault(ORIGIN, "");
-        return new Entry(key, file.sizeBytes(), file.etag(), version, Origin.parse(note.split("\n", 2)[0]));
+        return new Entry(key, file.sizeBytes(), file.etag(), version, originOf(file));
+    }
+
+    /** Empty if no mirror has written the file. */
+    public static Optional<Origin> originOf(FileInfo copy) {
+        return Origin.parse(copy.notes().pairs().getOrDefault(ORIGIN, "").split("\n", 2)[0]);
     }
 
     /** The snapshot of a small file would bring its content. */

@@ -5,6 +5,7 @@ import io.keplerfs.BucketInfo;
 import io.keplerfs.FileInfo;
 import io.keplerfs.FileSnapshot;
 import io.keplerfs.ForbiddenException;
+import io.keplerfs.Hold;
 import io.keplerfs.KeplerException;
 import io.keplerfs.NotFoundException;
 import io.keplerfs.PreconditionFailedException;
@@ -34,6 +35,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.function.Function;
 import java.util.function.UnaryOperator;
 
@@ -48,6 +50,7 @@ import java.util.function.UnaryOperator;
  * </ol>
  *
  * @param isExact whether it also sends the {@link VersionStamp} and the {@link OlderVersions}. The source is then that of a node
+ * @param allowsHolds whether the bucket allows holds. Each copy then has a stamp, so that a restore can tell "no hold" from "unknown"
  */
 public record KeyCopy(
         Bucket source,
@@ -60,7 +63,8 @@ public record KeyCopy(
         WrappingKeys keys,
         boolean deletes,
         Announcer announcer,
-        boolean isExact) {
+        boolean isExact,
+        boolean allowsHolds) {
     /** A key that changes faster than it is copied must not hold up the others. The feed names it again. */
     private static final int MOST_ROUNDS = 4;
 
@@ -129,7 +133,7 @@ public record KeyCopy(
             }
             Written written;
             try {
-                Optional<VersionStamp> stamp = isExact ? history.send(file, copy) : Optional.empty();
+                Optional<VersionStamp> stamp = isExact ? history.send(file, copy) : file.flatMap(this::stampOfHold);
                 if (isInOrder(copy, file, stamp)) {
                     if (file.isPresent()) {
                         repair(copy.orElseThrow(), file.get());
@@ -213,6 +217,11 @@ public record KeyCopy(
         }
     }
 
+    private Optional<VersionStamp> stampOfHold(FileSnapshot file) {
+        return Optional.of(VersionStamp.of(file.info(), OptionalLong.empty(), false))
+                .filter(stamp -> allowsHolds || !stamp.hold().equals(Hold.NONE));
+    }
+
     private boolean isLeftToFeed(Optional<FileSnapshot> sent) throws IOException {
         return sent.isPresent() && Pacing.appliesTo(sent.get().info()) && guard.hasLastStep();
     }
@@ -244,15 +253,26 @@ public record KeyCopy(
      *
      * @param copy has an origin
      */
-    private static boolean hasStamp(Site.Entry copy, FileInfo file, Optional<VersionStamp> wanted) {
+    private boolean hasStamp(Site.Entry copy, FileInfo file, Optional<VersionStamp> wanted) {
         Origin origin = copy.origin().orElseThrow();
-        if (wanted.isEmpty() || origin.stamp().isPresent()) {
-            return wanted.isEmpty() || origin.stamp().equals(wanted);
+        if (wanted.isEmpty()) {
+            return hasHoldOf(copy, file);
+        } else if (!isExact) {
+            return origin.stamp().isPresent() && hasHoldOf(copy, file);
+        } else if (origin.stamp().isPresent()) {
+            return origin.stamp().equals(wanted);
         }
         return wanted.get().isOrdinary()
                 && (CopySeal.isOfVersion(origin, file)
                         || file.version().equals(VersionStamp.idFor(origin))
                         || StateDate.of(file, Instant.MIN).writer() == StateDate.Writer.MIRROR_RESTORE);
+    }
+
+    public static boolean hasHoldOf(Site.Entry copy, FileInfo file) {
+        return copy.origin()
+                .flatMap(Origin::hold)
+                .orElse(Hold.NONE)
+                .equals(file.notes().hold());
     }
 
     public static boolean isOfVersion(Site.Entry copy, FileInfo file) {

@@ -450,7 +450,8 @@ public final class MirrorDelivery implements Delivery {
                             keys,
                             deletes,
                             transfer,
-                            owner.isPresent())
+                            owner.isPresent(),
+                            ticked.holds())
                     .run(key);
             if (site.unansweredWrites() > unansweredBefore) {
                 unanswered().add(key, guard.mark().step());

@@ -53,7 +53,7 @@ record BackupComparison(
      * How files are judged.
      *
      * @param rebuiltBefore see {@link FileComparison#rebuiltBefore}
-     * @param hasLastWord whether the ACLs of the bucket are known to be later than those of the backup
+     * @param hasLastWord whether the ACLs and holds of the bucket are known to be later than those of the backup
      * @param readsNewer whether it names the files that are newer than their copies, for which it must read them
      */
     record Terms(Instant rebuiltBefore, boolean hasLastWord, boolean readsNewer) {}
@@ -203,7 +203,17 @@ record BackupComparison(
         }
         FileInfo info = file.get().info();
         FileComparison compared = new FileComparison(files, info, copy, site::open);
-        if (KeyCopy.isOfVersion(copy, info)) {
+        boolean lacksHold = !terms.hasLastWord
+                && copy.origin()
+                        .filter(origin ->
+                                origin.hasFirmerHoldThan(info, walk.clock().wall()))
+                        .isPresent();
+        if (lacksHold && (KeyCopy.isOfVersion(copy, info) || compared.hasSameContent(file.get()))) {
+            return found(
+                    key,
+                    Outcome.DIFFERENT,
+                    "its copy has a legal hold or retention that it lacks. Set that, or restore with --apply-settings");
+        } else if (KeyCopy.isOfVersion(copy, info)) {
             return Optional.empty();
         } else if (!compared.withoutRevoked(terms.rebuiltBefore).equals(info.notes())) {
             return found(key, Outcome.DIFFERENT, "the rebuilt file has grants that its copy lacks");

@@ -18,6 +18,7 @@ import io.keplerfs.backup.recovery.ProgressMeter;
 import io.keplerfs.backup.recovery.RecoveryMarks.Stage;
 import io.keplerfs.backup.site.CopyCheck;
 import io.keplerfs.backup.site.CopySeal;
+import io.keplerfs.backup.site.HoldMerge;
 import io.keplerfs.backup.site.Origin;
 import io.keplerfs.backup.site.Site;
 import io.keplerfs.backup.site.StoredContent;
@@ -53,6 +54,7 @@ record FileRestore(
         BackupProof proof,
         RestorePlan plan,
         RestoredGrants grants,
+        RestoredHolds holds,
         Stage stage,
         ClientDeletes deletes,
         boolean keepsDeletes,
@@ -120,6 +122,7 @@ record FileRestore(
         Notes notes = plan.grantsOf(
                 UserFiles.withoutOwnNotes(original),
                 file.map(seen -> seen.info().notes()));
+        notes = notes.withHold(holds.merge(notes, copy.origin(), clock.wall()).result());
         if (options.isDryRun()) {
             String replaces = file.isPresent() ? "it would replace the file in the bucket" : "";
             String remark = both(verdict.remark(), replaces);
@@ -337,8 +340,12 @@ record FileRestore(
         if (why.isPresent() && !notes.equals(info.notes()) && !options.isDryRun()) {
             bucket.versions().replaceNotes(info, notes, false);
         }
-        return why.flatMap(
-                detail -> FileWalk.found(info.key(), MirrorCopy.Outcome.KEPT, both(detail, lostGrants(info, notes))));
+        String ofHold = copy.origin()
+                .filter(origin -> origin.hasFirmerHoldThan(info, clock.wall()))
+                .map(origin -> "its copy has a legal hold or retention that it lacks")
+                .orElse("");
+        String remark = both(lostGrants(info, notes), ofHold);
+        return why.flatMap(detail -> FileWalk.found(info.key(), MirrorCopy.Outcome.KEPT, both(detail, remark)));
     }
 
     /** The remark on a file that stays in the bucket and gets these notes. Empty if it keeps all its grants. */
@@ -375,7 +382,8 @@ record FileRestore(
         Notes original = content.description().notes();
         boolean hasSameKey = Objects.equals(
                 original.pairs().get(S3Notes.ENCRYPTION), file.notes().pairs().get(S3Notes.ENCRYPTION));
-        Notes notes = grants.ofEqual(original, unrevoked);
+        HoldMerge hold = holds.mergeWithPresent(unrevoked, copy.origin(), clock.wall());
+        Notes notes = grants.ofEqual(original, unrevoked).withHold(hold.result());
         if (isDrill) {
             CopyCheck.requireIntact(copy, content);
         }
@@ -386,7 +394,7 @@ record FileRestore(
             }
         }
         if (!notes.equals(file.notes()) && !options.isDryRun()) {
-            bucket.versions().replaceNotes(file, notes, false);
+            bucket.versions().replaceNotes(file, notes, hold.changesMode());
         }
         MirrorCopy.Finding equal =
                 inOrder(file.key(), MirrorCopy.Outcome.EQUAL, content, notes, CopySeal.remarkOn(copy, original), "");

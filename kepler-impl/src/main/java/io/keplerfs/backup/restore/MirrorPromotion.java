@@ -20,6 +20,7 @@ import io.keplerfs.backup.index.IndexFormat;
 import io.keplerfs.backup.mirror.ClaimGuard;
 import io.keplerfs.backup.mirror.KeplerSite;
 import io.keplerfs.backup.mirror.MirrorClaim;
+import io.keplerfs.backup.site.HoldMerge;
 import io.keplerfs.backup.site.Site;
 import io.keplerfs.backup.site.SiteKeys;
 import io.keplerfs.backup.site.StoredContent;
@@ -122,8 +123,9 @@ public final class MirrorPromotion {
                 claim.bucket().equals(bucket.name())
                         ? plan.beforeFiles(now)
                         : CopyGrants.guarded(claim.settings(), plan.beforeFiles(now))));
+        RestoredHolds holds = new RestoredHolds(claim.settings().holds(), after.holds(), false);
         MirrorCopy.Report files = walk(walk -> {
-            walk.eachCopy(site, (key, copy) -> () -> release(key, copy.key()));
+            walk.eachCopy(site, (key, copy) -> () -> release(key, copy.key(), holds));
             return walk.report(Optional.empty());
         });
         if (files.isClean() || force) {
@@ -135,7 +137,7 @@ public final class MirrorPromotion {
             after = destination.change(MirrorPromotion::withPolicyInForce);
         }
         Map<String, String> differing = plan.differences(after);
-        if (claim.settings().holds() && !files.counts().isEmpty()) {
+        if (holds.mayLackOne()) {
             differing.put(ComparisonText.HOLDS, ComparisonText.LOST_HOLDS);
         }
         return new MirrorCopy.Report(files.counts(), files.bytes(), completeAt, differing, plan.applied(after));
@@ -208,24 +210,28 @@ public final class MirrorPromotion {
     }
 
     /** Makes an ordinary file of a copy. */
-    private Optional<Finding> release(String key, String name) throws IOException {
+    private Optional<Finding> release(String key, String name, RestoredHolds holds) throws IOException {
         Optional<FileSnapshot> copy = StoredContent.find(bucket, name);
         if (copy.isEmpty()) {
             return Optional.empty();
         }
         FileInfo file = copy.get().info();
         String remark = "";
+        // A file that an interrupted call has released no longer tells whether its hold was known.
+        HoldMerge hold = holds.merge(file.notes(), KeplerSite.originOf(file), clock.wall());
         if (file.notes().pairs().containsKey(CopyNotes.ORIGIN)) {
-            Notes notes = UserFiles.withoutOwnNotes(withoutOrigin(file.notes()));
+            Notes notes = UserFiles.withoutOwnNotes(withoutOrigin(file.notes())).withHold(hold.result());
             if (key.equals(name) || isNameOfTheMirror(key)) {
-                bucket.versions().replaceNotes(file, notes, false);
+                bucket.versions().replaceNotes(file, notes, hold.changesMode());
                 remark = key.equals(name) ? "" : "mirrors use this key, so the file stays at " + name;
             } else {
+                Site.Description description =
+                        StoredContent.of(copy.get(), notes).description();
                 try (InputStream bytes = copy.get().stream()) {
                     StoredContent.write(
                             bucket,
                             key,
-                            StoredContent.of(copy.get(), notes).description(),
+                            description.withNotes(description.notes().withHold(notes.hold())),
                             bytes,
                             bucket.find(key).map(FileInfo::etag));
                 }

@@ -274,6 +274,10 @@ record MirrorRestore(
                 plan,
                 claim.map(read -> saved.orElse(read.settings()))
                         .map(then -> new SettingsRisk(original, then, name, plan.present())));
+        boolean hadHolds = claim.filter(read -> read.settings().holds()).isPresent();
+        // Nobody could remove a drill whose files have holds.
+        RestoredHolds holds = new RestoredHolds(
+                hadHolds, original.equals(name) && plan.present().holds(), ownsBackup && !options.appliesSettings());
         // Clients may also have used a bucket that was rebuilt, or that an application has set up.
         Stage ofGaps = stage == Stage.NEW && found.isPresent() && walk.insist(() -> destination.hasFiles(""))
                 ? Stage.RESTORING
@@ -299,6 +303,7 @@ record MirrorRestore(
                 proof,
                 plan,
                 grants,
+                holds,
                 ofGaps,
                 new ClientDeletes(
                         cluster.bucket(name), found.map(BucketInfo::createdAt).orElse(Instant.EPOCH), clock),
@@ -337,13 +342,8 @@ record MirrorRestore(
             new BackupComparison(cluster.bucket(name), found.orElseThrow(), claim, site, walk, proof)
                     .eachLeftover(rebuiltBefore, left -> warnings.accept(left.key() + ": " + left.detail()));
         }
-        // An interrupted attempt may have written every file, and has told nothing.
-        long written = report.count(MirrorCopy.Outcome.RESTORED)
-                + (stage == Stage.RESTORING ? report.count(MirrorCopy.Outcome.EQUAL) : 0);
-        boolean losesHolds = replacesOriginal
-                && exact.isEmpty()
-                && written > 0
-                && claim.orElseThrow().settings().holds();
+        // The copy of an earlier time lacks a hold that its version has got later.
+        boolean mayLackHolds = holds.mayLackOne() || (hadHolds && options.time().isPresent());
         InnerCopy.Role ofOthers = isTest ? InnerCopy.Role.DRILL : InnerCopy.Role.SUCCESSOR;
         return describe(
                 report,
@@ -352,7 +352,7 @@ record MirrorRestore(
                 plan,
                 finish(destination, plan, report, leavesMarks),
                 grants,
-                losesHolds,
+                replacesOriginal && mayLackHolds,
                 ownsBackup ? InnerCopy.Role.OWNER : ofOthers);
     }
 

@@ -239,6 +239,11 @@ final class MirrorVerification {
                     KeyCopy.isOfVersion(copy.get(), PlainView.storedInfo(file.get()))
                             ? "the target encrypts, and this copy has an unprotected data key. 'kepler mirror resume --from all' replaces it"
                             : "the target has another version");
+        } else if (!KeyCopy.hasHoldOf(copy.get(), file.get().info())) {
+            return found(
+                    key,
+                    MirrorCopy.Outcome.DIFFERENT,
+                    "the copy has another legal hold or retention. 'kepler mirror resume --from all' replaces it");
         }
         return Optional.of(
                 readsBytes

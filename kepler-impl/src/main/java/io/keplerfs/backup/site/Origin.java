@@ -1,5 +1,7 @@
 package io.keplerfs.backup.site;
 
+import io.keplerfs.FileInfo;
+import io.keplerfs.Hold;
 import io.keplerfs.base.encryption.CopyNotes;
 import java.time.Instant;
 import java.util.Optional;
@@ -23,8 +25,8 @@ import java.util.stream.Stream;
  * restore. That is also the date of a restore to a time if the bucket or the site may have had a later state.
  * One leading zero of the step marks a MAC, and two mark a checksum.
  *
- * <p>The mirror of the setting {@code backup} adds a {@link VersionStamp}. S3 has it in a header of its own, which earlier releases
- * ignore. At KeplerFS, it follows the text after a blank.
+ * <p>The mirror of the setting {@code backup} adds a {@link VersionStamp}, and so does each mirror of a bucket with holds. S3 has it in a
+ * header of its own, which earlier releases ignore. At KeplerFS, it follows the text after a blank.
  *
  * @param fingerprint see {@link Fingerprint}
  * @param sha256 of all bytes of the file
@@ -75,6 +77,15 @@ public record Origin(
 
     public Origin withSeal(Seal kind, String digits) {
         return new Origin(digits + fingerprint.substring(CopyNotes.HALF), sha256, writtenAt, mark, kind, stamp);
+    }
+
+    /** The hold of the original. Empty if the copy does not tell it. */
+    public Optional<Hold> hold() {
+        return stamp.map(VersionStamp::hold);
+    }
+
+    public boolean hasFirmerHoldThan(FileInfo file, Instant now) {
+        return new HoldMerge(file.notes().hold(), hold().orElse(Hold.NONE), now).isWeakerHere();
     }
 
     public String sealDigits() {

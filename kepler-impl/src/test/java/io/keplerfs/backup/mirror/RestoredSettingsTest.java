@@ -10,14 +10,11 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.keplerfs.Bucket;
 import io.keplerfs.BucketSettings;
-import io.keplerfs.DeleteOptions;
-import io.keplerfs.FileVersion;
 import io.keplerfs.ForbiddenException;
 import io.keplerfs.InMemoryNetwork;
 import io.keplerfs.KeplerException;
 import io.keplerfs.KeplerNode;
 import io.keplerfs.KeplerOptions;
-import io.keplerfs.ListOptions;
 import io.keplerfs.Notes;
 import io.keplerfs.PreconditionFailedException;
 import io.keplerfs.PutOptions;
@@ -139,27 +136,6 @@ class RestoredSettingsTest {
 
         two.restore(other, APPLY);
         assertThat(settingsOf(other)).isEqualTo(VERSIONED.withHolds());
-    }
-
-    @Test
-    void onlyTheRestoreOfALostBucketSaysThatItsFilesLackTheirHolds() throws IOException {
-        backUp(VERSIONED.withHolds(), "a");
-        assertThat(two.restore(newName(), KEEP).differingSettings()).doesNotContainKey("hold of files");
-        assertThat(two.restore(name, KEEP).differingSettings()).isEmpty();
-        for (FileVersion version : two.source
-                .versions()
-                .listPage(ListOptions.prefix(""), Optional.empty())
-                .versions()) {
-            two.source.versions().delete("a", version.file().version(), DeleteOptions.defaults());
-        }
-        two.cluster.deleteBucket(name);
-
-        assertThat(two.restore(name, KEEP.withDryRun(true)).differingSettings()).containsKey("hold of files");
-        assertThat(two.restore(name, KEEP.withDryRun(true).withMaxAge(Duration.ofDays(1)))
-                        .differingSettings())
-                .containsKey("hold of files");
-        assertThat(two.restore(name, KEEP).differingSettings()).containsOnlyKeys("hold of files");
-        assertThat(two.restore(name, KEEP).differingSettings()).isEmpty();
     }
 
     @Test

@@ -63,6 +63,7 @@ public final class FileBackup {
                             proof,
                             plan,
                             new RestoredGrants(plan, Optional.empty()),
+                            new RestoredHolds(false, false, false),
                             RecoveryMarks.Stage.NEW,
                             new ClientDeletes(bucket, now, clock),
                             false,

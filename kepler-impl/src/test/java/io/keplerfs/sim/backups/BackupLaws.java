@@ -349,9 +349,11 @@ public final class BackupLaws implements Workload {
             Optional<String> lock = Optional.ofNullable(demands.notes().get(S3Notes.LOCK))
                     .filter(rule -> rule.equals(after.settings().notes().get(S3Notes.LOCK)));
             require(4, lock.isEmpty() || hold.mode() != Hold.Mode.NONE, key + " lacks the default retention");
+            boolean keepsHolds = draw.tool() == Tool.REBUILD
+                    || (draw.tool() == Tool.MIRROR_RESTORE && after.settings().holds());
             require(
                     4,
-                    draw.tool() != Tool.REBUILD
+                    !keepsHolds
                             || hold.legal() == original.file().notes().hold().legal(),
                     key + " has lost its legal hold");
         }

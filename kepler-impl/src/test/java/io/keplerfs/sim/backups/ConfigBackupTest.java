@@ -227,11 +227,10 @@ class ConfigBackupTest {
     }
 
     @Test
-    void anApplySaysOnceThatTheFilesLackTheirHolds() {
-        BucketSettings locked = BucketSettings.DEFAULTS
-                .withVersioning(BucketSettings.Versioning.ON)
-                .withHolds();
-        tell(8, Optional.of(locked), story -> {
+    void anApplySaysOnceThatTheCopiesDoNotTellTheirHolds() {
+        tell(8, Optional.of(BucketSettings.DEFAULTS.withVersioning(Versioning.ON)), story -> {
+            story.old.changeBucket("photos", BucketSettings::withHolds);
+            story.mirror.send(List.of());
             SavedConfig saved = story.export(story.old);
             assertThat(subjects(saved.compare(story.fresh, RESTORE), Action.KEEP))
                     .contains("hold of files in photos");

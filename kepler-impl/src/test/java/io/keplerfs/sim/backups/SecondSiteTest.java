@@ -10,6 +10,7 @@ import io.keplerfs.Bucket;
 import io.keplerfs.BucketSettings;
 import io.keplerfs.DeleteOptions;
 import io.keplerfs.FileInfo;
+import io.keplerfs.Hold;
 import io.keplerfs.KeplerCluster;
 import io.keplerfs.ListOptions;
 import io.keplerfs.NotFoundException;
@@ -39,6 +40,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Random;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
@@ -226,14 +228,28 @@ class SecondSiteTest {
         });
     }
 
-    @Test
-    void aPromotionSaysThatTheFilesLackTheirHolds() {
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void aPromotionBringsTheHoldsAndSaysIfACopyDoesNotTellItsOwn(boolean sendsAll) {
         simulate(1, NAME, true, () -> {
+            Hold hold = new Hold(Hold.Mode.COMPLIANCE, clusters.wall().plus(Duration.ofDays(1)), true);
             first.changeBucket(
                     NAME,
                     now -> now.withVersioning(BucketSettings.Versioning.ON).withHolds());
             change();
-            assertThat(promote(NAME, false, finding -> {}).differingSettings()).containsOnlyKeys("hold of files");
+            List<String> held = List.of("a", ".kepler/own");
+            for (String key : held) {
+                first.bucket(NAME).put(key, new byte[1], PutOptions.defaults().withNotes(Notes.NONE.withHold(hold)));
+            }
+            mirror.send(held);
+            mirror.send(sendsAll ? List.of("stays") : List.of());
+
+            assertThat(promote(NAME, false, finding -> {}).differingSettings().keySet())
+                    .isEqualTo(sendsAll ? Set.of() : Set.of("hold of files"));
+            for (String key : held) {
+                assertThat(second.bucket(NAME).find(key).orElseThrow().notes().hold())
+                        .isEqualTo(hold);
+            }
         });
     }
 
