@@ -46,8 +46,8 @@
  *       value is on no disk (docs/guarantees.md#two-disks-lost), or if it changed during a merge (docs/guarantees.md#suspending-events)
  *   <li>A call may fail in an outage (docs/guarantees.md#two-owners-down), or if it needs a replica that repair cannot use (docs/operating/failures.md#missing-data)
  *   <li>A fast write may lose, and become a conflict (docs/guarantees.md#fast-writes)
- *   <li>Before the rise to format level 7, a second answer may differ, and the copy of a refused request or a fast write may run
- *       (docs/guarantees.md#retries)
+ *   <li>Before the rise to format level 7, a second answer may differ, and the copy of a refused request or a fast write may run. So
+ *       may any copy that meets a merge (docs/guarantees.md#retries)
  * </ul>
  *
  * <p>It also checks that no keystream is used twice, and that no existing file loses the references to its chunks.
