@@ -53,10 +53,11 @@ record BackupComparison(
      * How files are judged.
      *
      * @param rebuiltBefore see {@link FileComparison#rebuiltBefore}
-     * @param hasLastWord whether the ACLs and holds of the bucket are known to be later than those of the backup
+     * @param hasLastWord whether the ACLs of the bucket are known to be later than those of the backup
+     * @param hasLatestHolds the same for its holds, which no other backup can vouch for
      * @param readsNewer whether it names the files that are newer than their copies, for which it must read them
      */
-    record Terms(Instant rebuiltBefore, boolean hasLastWord, boolean readsNewer) {}
+    record Terms(Instant rebuiltBefore, boolean hasLastWord, boolean hasLatestHolds, boolean readsNewer) {}
 
     private interface Check {
         Optional<Finding> of(String key, Site.Entry copy, Instant arrivedAt) throws IOException;
@@ -203,16 +204,16 @@ record BackupComparison(
         }
         FileInfo info = file.get().info();
         FileComparison compared = new FileComparison(files, info, copy, site::open);
-        boolean lacksHold = !terms.hasLastWord
+        boolean lacksHold = !terms.hasLatestHolds
                 && copy.origin()
                         .filter(origin ->
                                 origin.hasFirmerHoldThan(info, walk.clock().wall()))
                         .isPresent();
-        if (lacksHold && (KeyCopy.isOfVersion(copy, info) || compared.hasSameContent(file.get()))) {
+        if (lacksHold && !compared.isChosenOver(terms.rebuiltBefore, arrivedAt)) {
             return found(
                     key,
                     Outcome.DIFFERENT,
-                    "its copy has a legal hold or retention that it lacks. Set that, or restore with --apply-settings");
+                    "its copy has a legal hold or retention that it lacks. Restore the file, or set that hold");
         } else if (KeyCopy.isOfVersion(copy, info)) {
             return Optional.empty();
         } else if (!compared.withoutRevoked(terms.rebuiltBefore).equals(info.notes())) {

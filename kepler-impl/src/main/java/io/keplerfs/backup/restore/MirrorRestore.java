@@ -275,9 +275,11 @@ record MirrorRestore(
                 claim.map(read -> saved.orElse(read.settings()))
                         .map(then -> new SettingsRisk(original, then, name, plan.present())));
         boolean hadHolds = claim.filter(read -> read.settings().holds()).isPresent();
-        // Nobody could remove a drill whose files have holds.
+        // A bucket of another name is usually a drill, which somebody wants to remove.
+        boolean getsHolds = (original.equals(name) || options.appliesSettings())
+                && plan.present().holds();
         RestoredHolds holds = new RestoredHolds(
-                hadHolds, original.equals(name) && plan.present().holds(), ownsBackup && !options.appliesSettings());
+                hadHolds, getsHolds, ownsBackup && options.time().isPresent());
         // Clients may also have used a bucket that was rebuilt, or that an application has set up.
         Stage ofGaps = stage == Stage.NEW && found.isPresent() && walk.insist(() -> destination.hasFiles(""))
                 ? Stage.RESTORING

@@ -18,7 +18,7 @@ final class RestoredHolds {
     /**
      * @param hadHolds whether the original bucket allowed holds
      * @param allowsHolds whether the files can get holds
-     * @param hasLastWord whether the files that are there keep their holds, because the owner may have ended one after the backup
+     * @param hasLastWord whether the files that are there keep their holds, because the copies are those of an earlier time
      */
     RestoredHolds(boolean hadHolds, boolean allowsHolds, boolean hasLastWord) {
         this.hasLastWord = hasLastWord;

@@ -211,11 +211,13 @@ public final class SiteCopy implements InnerCopy {
             Consumer<Finding> listener)
             throws IOException {
         Instant rebuiltBefore = FileComparison.rebuiltBefore(cluster, source, claim, link.clock());
+        boolean hasLatestHolds =
+                hasLastWord && source.settings().holds() && claim.isPresent() && isCurrent(source, claim.get());
         return walk(listener, walk -> {
             try (BackupProof proof = new BackupProof(site, walk, Optional.empty())) {
                 return new BackupComparison(cluster.bucket(bucket), source, claim, site, walk, proof)
                         .ofFiles(
-                                new BackupComparison.Terms(rebuiltBefore, hasLastWord, readsNewer),
+                                new BackupComparison.Terms(rebuiltBefore, hasLastWord, hasLatestHolds, readsNewer),
                                 walk.measure(bucket, BackupProgress.Step.COMPARISON, progress));
             }
         });

@@ -19,6 +19,7 @@ import io.keplerfs.admin.MirrorCopy.Outcome;
 import io.keplerfs.admin.MirrorCopy.Report;
 import io.keplerfs.admin.MirrorCopy.RestoreOptions;
 import io.keplerfs.backup.restore.SiteCopy;
+import io.keplerfs.restore.InnerCopy.Adoption;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
@@ -26,6 +27,8 @@ import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 
 /** The legal hold and the retention of a file reach the copy of an ordinary mirror, and come back from there. */
 class HoldsOfCopiesTest {
@@ -120,23 +123,30 @@ class HoldsOfCopiesTest {
     }
 
     @Test
-    void aRestoreDoesNotUndoTheEndOfAHoldInABucketInUse() throws IOException {
+    void theOriginalBucketGetsAHoldThatItHasLostButNoneOfAnEarlierTime() throws IOException {
         backUp(Map.of("a", LEGAL));
+        Instant time = Instant.now().plusMillis(50);
+        TwoSites.awaitLaterThan(time);
         setHold(two.source, "a", Hold.NONE);
 
-        two.restore(name, RestoreOptions.defaults());
-
+        two.restore(name, RestoreOptions.defaults().withTime(time));
         assertThat(holdOf(two.source, "a")).isEqualTo(Hold.NONE);
+
+        two.restore(name, RestoreOptions.defaults().withKey("a"));
+        assertThat(holdOf(two.source, "a")).isEqualTo(LEGAL);
     }
 
     @Test
-    void aDrillStaysRemovable() throws IOException {
+    void aBucketOfAnotherNameGetsHoldsOnlyWithTheSettings() throws IOException {
         backUp(Map.of("a", RETAINED));
         String drill = newName();
 
         assertThat(two.restore(drill, RestoreOptions.defaults()).differingSettings())
                 .isEmpty();
         assertThat(holdOf(two.cluster.bucket(drill), "a")).isEqualTo(Hold.NONE);
+
+        two.restore(drill, RestoreOptions.defaults().withApplySettings(true));
+        assertThat(holdOf(two.cluster.bucket(drill), "a")).isEqualTo(RETAINED);
     }
 
     @Test
@@ -154,23 +164,24 @@ class HoldsOfCopiesTest {
         assertThat(holdOf(restored, "a")).isEqualTo(LEGAL);
     }
 
-    @Test
-    void anAdoptionDoesNotEraseAHoldThatOnlyTheCopyHas() throws IOException {
+    @ParameterizedTest
+    @EnumSource(names = {"CHECKED", "FURTHER"})
+    void anAdoptionDoesNotEraseAHoldThatOnlyTheCopyHas(Adoption how) throws IOException {
         backUp(Map.of("a", LEGAL));
         restoreAfterLoss();
         setHold(restored, "a", Hold.NONE);
 
-        assertThatThrownBy(() -> successorsCopy().adopt(false, two.findings::add))
+        assertThatThrownBy(() -> successorsCopy().adopt(how, two.findings::add, report -> {}))
                 .isInstanceOf(PreconditionFailedException.class);
         assertThat(two.keys(Outcome.DIFFERENT)).containsExactly("a");
 
         restoreAfterLoss();
         assertThat(holdOf(restored, "a")).isEqualTo(LEGAL);
-        successorsCopy().adopt(false, finding -> {});
+        successorsCopy().adopt(how, finding -> {}, report -> {});
     }
 
     @Test
-    void aKeptFileTellsThatItsCopyHasAHold() throws IOException {
+    void aKeptFileTellsThatItsCopyHasAHoldAndStopsAnAdoption() throws IOException {
         backUp(Map.of("a", LEGAL));
         TwoSites.awaitLaterThan(Instant.now());
         successor.cluster().createBucket(name, VERSIONED.withHolds());
@@ -181,6 +192,8 @@ class HoldsOfCopiesTest {
         assertThat(two.findings)
                 .singleElement()
                 .matches(kept -> kept.detail().endsWith("its copy has a legal hold or retention that it lacks"));
+        assertThatThrownBy(() -> successorsCopy().adopt(false, finding -> {}))
+                .isInstanceOf(PreconditionFailedException.class);
     }
 
     @Test
