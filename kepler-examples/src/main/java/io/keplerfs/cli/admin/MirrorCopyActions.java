@@ -115,7 +115,7 @@ final class MirrorCopyActions {
         @Option(
                 names = "--apply-settings",
                 description =
-                        "Give an existing bucket the settings of the backup, and files their ACLs. That can make them public.")
+                        "Give an existing bucket the settings of the backup, and files their ACLs and holds. That can make them public, or lock them for good.")
         private boolean applySettings;
 
         @Option(
@@ -281,7 +281,8 @@ final class MirrorCopyActions {
             if (restored.canApplySettings() && !flags.applySettings) {
                 output.note(
                         "The settings above differ from the backup, so the files may be less protected than they were."
-                                + " To take the settings of the backup, run this command again with --apply-settings. "
+                                + " To take the settings of the backup, run this command again with --apply-settings."
+                                + " The files then get the holds of their copies too, and nobody can end one in the mode COMPLIANCE. "
                                 + RestorePlan.RISK_OF_APPLYING + "." + ONLY_KEYS);
             }
             if (report.count(MirrorCopy.Outcome.RESTORED) > 0 && !isDryRun) {

@@ -209,11 +209,12 @@ record BackupComparison(
                         .filter(origin ->
                                 origin.hasFirmerHoldThan(info, walk.clock().wall()))
                         .isPresent();
-        if (lacksHold && !compared.isChosenOver(terms.rebuiltBefore, arrivedAt)) {
+        if (lacksHold
+                && (!compared.isChosenOver(terms.rebuiltBefore, arrivedAt) || compared.hasSameContent(file.get()))) {
             return found(
                     key,
                     Outcome.DIFFERENT,
-                    "its copy has a legal hold or retention that it lacks. Restore the file, or set that hold");
+                    "its copy has a legal hold or retention that it lacks. Set that hold, or give it up with --force");
         } else if (KeyCopy.isOfVersion(copy, info)) {
             return Optional.empty();
         } else if (!compared.withoutRevoked(terms.rebuiltBefore).equals(info.notes())) {

@@ -354,7 +354,7 @@ record MirrorRestore(
                 plan,
                 finish(destination, plan, report, leavesMarks),
                 grants,
-                replacesOriginal && mayLackHolds,
+                (replacesOriginal || (!original.equals(name) && options.appliesSettings())) && mayLackHolds,
                 ownsBackup ? InnerCopy.Role.OWNER : ofOthers);
     }
 

@@ -205,8 +205,13 @@ class HoldsOfCopiesTest {
         setHold(two.source, "a", LEGAL);
         deliver(mirror, "a");
 
-        assertThat(restoreAfterLoss(RestoreOptions.defaults().withTime(time)).differingSettings())
+        RestoreOptions then = RestoreOptions.defaults().withTime(time);
+        assertThat(restoreAfterLoss(then).differingSettings()).containsKey("hold of files");
+        assertThat(two.restore(newName(), then.withApplySettings(true)).differingSettings())
                 .containsKey("hold of files");
+        assertThatThrownBy(() -> successorsCopy().adopt(false, two.findings::add))
+                .isInstanceOf(PreconditionFailedException.class);
+        assertThat(two.findings).anyMatch(found -> found.detail().startsWith("its copy has a legal hold"));
     }
 
     @Test
