@@ -387,8 +387,8 @@ public interface MirrorCopy extends AutoCloseable {
         }
 
         /**
-         * Whether a bucket that exists gets the settings of the backup in place of its own, and files get the ACLs of their copies. That
-         * can make files public. Mirrors, webhooks and the quota stay.
+         * Whether a bucket that exists gets the settings of the backup in place of its own, and files get the ACLs and holds of their
+         * copies. That can make files public, or lock them for good. Mirrors, webhooks and the quota stay.
          */
         public boolean appliesSettings() {
             return appliesSettings;

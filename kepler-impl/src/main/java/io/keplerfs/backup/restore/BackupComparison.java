@@ -209,8 +209,7 @@ record BackupComparison(
                         .filter(origin ->
                                 origin.hasFirmerHoldThan(info, walk.clock().wall()))
                         .isPresent();
-        if (lacksHold
-                && (!compared.isChosenOver(terms.rebuiltBefore, arrivedAt) || compared.hasSameContent(file.get()))) {
+        if (lacksHold) {
             return found(
                     key,
                     Outcome.DIFFERENT,

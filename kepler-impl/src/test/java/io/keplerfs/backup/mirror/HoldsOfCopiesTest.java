@@ -25,6 +25,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -203,6 +204,7 @@ class HoldsOfCopiesTest {
         Instant time = Instant.now().plusMillis(50);
         TwoSites.awaitLaterThan(time.plusMillis(50));
         setHold(two.source, "a", LEGAL);
+        two.source.annotate("a", Optional.empty(), notes -> notes.with("case", "123"));
         deliver(mirror, "a");
 
         RestoreOptions then = RestoreOptions.defaults().withTime(time);
