@@ -75,7 +75,7 @@ final class RepeatingProxy {
         boolean isRetry = asRetry || (node instanceof RealNode real && real.isRemote());
         return request.sendTo(node, isRetry).whenComplete((result, failure) -> {
             running--;
-            // At level 6, a node that moves takes the copy into the other cluster, which knows nothing of the first attempt.
+            // At level 6, a node that moves takes the copy to a cluster that does not know its first attempt.
             pair.hasRivals |= !request.hasLedger && !pool.plan.clusters().contains(pair.home);
             pair.copies.add("[%.4f, %.4f] %s gets a %s of %s: %s"
                     .formatted(
