@@ -447,7 +447,7 @@ public final class SiteCopy implements InnerCopy {
         if (extra + report.count(Outcome.DIFFERENT) + report.count(Outcome.FAILED) > 0) {
             throw new PreconditionFailedException("the target has " + extra + " files that " + bucket + " lacks, "
                     + report.count(Outcome.DIFFERENT) + " that are newer than those of " + bucket
-                    + " or have another ACL, and "
+                    + " or have another ACL or hold, and "
                     + report.count(Outcome.FAILED) + " that could not be compared. The mirror would delete or"
                     + " replace them. With --no-deletes, it only replaces. "
                     + ComparisonText.howToFetch(bucket, link.target().name())
