@@ -1,6 +1,7 @@
 package io.keplerfs.spring;
 
 import com.google.common.base.Suppliers;
+import com.google.common.util.concurrent.Uninterruptibles;
 import io.keplerfs.KeplerCluster;
 import io.keplerfs.KeplerNode;
 import io.keplerfs.inner.SweptPath;
@@ -264,7 +265,10 @@ final class UploadSweeps implements SmartLifecycle, AutoCloseable {
         List<SweptPath.Listener> all =
                 entries.values().stream().map(entry -> sweeperOf(entry.path())).toList();
         Thread thread = new IsolatedThreads().newThread("kepler-sweep", check.begin(sweeperOf(path), all));
-        endings.add(thread::interrupt);
+        endings.add(() -> {
+            thread.interrupt();
+            Uninterruptibles.joinUninterruptibly(thread, BRIEF_WAIT);
+        });
         KeplerNode node = beans.getBeanProvider(KeplerNode.class).getIfUnique();
         endings.add(Provisioning.expectFiles(node == null ? client() : node.cluster(), path, check));
         thread.start();
