@@ -51,6 +51,9 @@ final class FilePair {
     /** For each id, the last request that has declared it to be a new write. */
     final Map<VersionId, Request> lastDeclared = new HashMap<>();
 
+    /** The ids of moves whose copies must no longer succeed. */
+    final Set<VersionId> ruledOut = new HashSet<>();
+
     /** Whether a change has run while its cluster joined another one, so that its writers need not have seen each other. */
     boolean hasRivals;
 

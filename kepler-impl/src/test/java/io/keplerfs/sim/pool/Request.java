@@ -274,7 +274,10 @@ final class Request {
         if (answer == null) {
             answer = told;
             wasRefused = failure != null;
-        } else if (hasLedger && !(failure == null && wasRefused && (asksForCopy() || isSentAnew()))) {
+            if (rulesOutCopy() && failure instanceof PreconditionFailedException) {
+                pair.ruledOut.add(id);
+            }
+        } else if (hasLedger && !(failure == null && wasRefused && (mayStillBeCopied() || isSentAnew()))) {
             pool.world.count("second answer");
             if (!answer.equals(told)) {
                 pair.otherAnswers.add("%s as %s got '%s', and at %.4f through %s '%s' %s"
@@ -288,6 +291,16 @@ final class Request {
                                 Objects.toString(failure, "")));
             }
         }
+    }
+
+    /** No owner stores the refusal of a move's copy. Whoever meets the claim sends the copy again, until somebody has ruled it out. */
+    private boolean mayStillBeCopied() {
+        return (isStepOfMove || asksForCopy()) && !pair.ruledOut.contains(id);
+    }
+
+    private boolean rulesOutCopy() {
+        return arguments[arguments.length - 1] instanceof DeleteOptions options
+                && options.ifMatch().equals(Optional.of(VersionId.NONE.toString()));
     }
 
     /** After a refusal, a restore sends its id again as a new write. A copy of the refused request then learns of that write. */

@@ -25,8 +25,8 @@
  *       therefore excuses one such missing version of that file
  *   <li>A request runs once: A copy of any write may arrive at any later time, through any node, also after a merge or the rise
  *       to level 7. The one order has no place for a second run, and each definite answer is that of the first attempt. Only
- *       a refused id that its caller has since sent as a new write can get the success of that write, and the question
- *       whether a move has made its copy can turn from no to yes
+ *       a refused id that its caller has since sent as a new write can get the success of that write, and the copy of a move, or the
+ *       question for it, can turn from no to yes until that copy is ruled out
  *   <li>Every call ends: In the healthy cluster, no call outlasts the default timeout. None is unavailable, and none
  *       times out with an unknown outcome unless the test has disturbed it. The exceptions are a lost disk, a fault
  *       that has just ended, and damage to a replica that the call may need. A listing or a {@code Path} call may need
