@@ -21,7 +21,6 @@ import io.keplerfs.admin.MirrorCopy.RestoreOptions;
 import io.keplerfs.backup.restore.SiteCopy;
 import io.keplerfs.restore.InnerCopy.Adoption;
 import java.io.IOException;
-import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
@@ -35,7 +34,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 class HoldsOfCopiesTest {
     private static final Hold LEGAL = Hold.NONE.withLegal(true);
     private static final Hold RETAINED =
-            Hold.NONE.withRetention(Hold.Mode.COMPLIANCE, Instant.now().plus(Duration.ofDays(1)));
+            Hold.NONE.withRetention(Hold.Mode.COMPLIANCE, Instant.parse("2999-01-01T00:00:00Z"));
 
     private final KeplerNode node = startNode();
     private final KeplerNode successor = startNode();

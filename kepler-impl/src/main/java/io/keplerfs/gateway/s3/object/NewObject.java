@@ -18,6 +18,7 @@ import io.keplerfs.gateway.s3.signature.ContentHashes;
 import io.keplerfs.values.VersionId;
 import java.io.InputStream;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicReference;
@@ -97,7 +98,7 @@ public record NewObject(String contentType, Map<String, String> metadata, Notes 
                         doubt -> invocation.asEarlier(
                                 doubt.version(),
                                 doubt,
-                                first -> outcomeOf(call, first, known.get())
+                                first -> outcomeOf(call, first, Objects.requireNonNull(known.get()))
                                         .thenCompose(file -> file.notes().tag().isEmpty()
                                                 ? CompletableFuture.failedFuture(doubt)
                                                 : CompletableFuture.completedFuture(file)))))
