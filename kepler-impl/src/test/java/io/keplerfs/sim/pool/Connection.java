@@ -69,6 +69,8 @@ final class Connection extends VirtualEnvironment implements SimThreads.Carrier 
     /** Whether the present call sends only one write, and retries of that. */
     private boolean isOneRequest;
 
+    private boolean isMoving;
+
     private boolean isDead;
     private boolean wasInterrupted;
     private boolean hasWritten;
@@ -104,6 +106,7 @@ final class Connection extends VirtualEnvironment implements SimThreads.Carrier 
         caller = by;
         file = call.file;
         isOneRequest = call.way != Way.PATH && call.kind.isOneRequest();
+        isMoving = call.kind == Kind.MOVE;
         lastRequest = null;
         trouble = drawn;
         requestsBeforeTrouble = world.oneIn(2) ? 0 : world.random.nextInt(world.oneIn(4) ? 16 : 6);
@@ -136,6 +139,10 @@ final class Connection extends VirtualEnvironment implements SimThreads.Carrier 
         ids = under;
         keptWrites = new ArrayList<>();
         return keptWrites;
+    }
+
+    boolean isMoving() {
+        return isMoving;
     }
 
     boolean isOneRequest() {

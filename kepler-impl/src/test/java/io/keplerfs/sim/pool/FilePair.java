@@ -51,6 +51,9 @@ final class FilePair {
     /** For each id, the last request that has declared it to be a new write. */
     final Map<VersionId, Request> lastDeclared = new HashMap<>();
 
+    /** The ids that another call than a move has declared to be new writes. */
+    final Set<VersionId> idsOfOtherCalls = new HashSet<>();
+
     /** The ids of moves whose copies must no longer succeed. */
     final Set<VersionId> ruledOut = new HashSet<>();
 

@@ -63,6 +63,9 @@ final class Request {
     private @Nullable String answer;
     private boolean wasRefused;
 
+    /** The success of a move's copy that was refused at first. */
+    private @Nullable String lateCopy;
+
     private Request(
             Pool pool,
             FilePair pair,
@@ -71,7 +74,8 @@ final class Request {
             Method method,
             Object[] arguments,
             Supplier<VersionId> ids,
-            boolean isWholeCall) {
+            boolean isWholeCall,
+            boolean isOfMover) {
         this.pool = pool;
         this.pair = pair;
         this.origin = origin;
@@ -88,6 +92,10 @@ final class Request {
         sentAtMillis = tellsTime ? OptionalLong.of(firstSentMillis) : OptionalLong.empty();
         if (!isStepOfMove && Stream.of(arguments).noneMatch(Request::isRetry)) {
             pair.lastDeclared.put(id, this);
+        }
+        // Whoever helps a move sends its copy as a retry.
+        if (!isOfMover && Stream.of(arguments).noneMatch(Request::isRetry)) {
+            pair.idsOfOtherCalls.add(id);
         }
     }
 
@@ -107,7 +115,15 @@ final class Request {
         return onAnyNode(pair.bucket, pair.key(file), target)
                 .filter(any -> hasId)
                 .map(found -> new Request(
-                        sender.pool, pair, origin, found, method, arguments, ids, sender.connection.isOneRequest()));
+                        sender.pool,
+                        pair,
+                        origin,
+                        found,
+                        method,
+                        arguments,
+                        ids,
+                        sender.connection.isOneRequest(),
+                        sender.connection.isMoving()));
     }
 
     /** Finds the same object of the API on another node. */
@@ -277,7 +293,12 @@ final class Request {
             if (rulesOutCopy() && failure instanceof PreconditionFailedException) {
                 pair.ruledOut.add(id);
             }
-        } else if (hasLedger && !(failure == null && wasRefused && (mayStillBeCopied() || isSentAnew()))) {
+        } else if (hasLedger && failure == null && wasRefused && mayStillBeCopied()) {
+            if (lateCopy != null && !lateCopy.equals(told)) {
+                pair.otherAnswers.add("%s as %s got '%s', and then '%s'".formatted(name(), id, lateCopy, told));
+            }
+            lateCopy = told;
+        } else if (hasLedger && !(failure == null && wasRefused && isSentAnew())) {
             pool.world.count("second answer");
             if (!answer.equals(told)) {
                 pair.otherAnswers.add("%s as %s got '%s', and at %.4f through %s '%s' %s"
@@ -295,7 +316,8 @@ final class Request {
 
     /** No owner stores the refusal of a move's copy. Whoever meets the claim sends the copy again, until somebody has ruled it out. */
     private boolean mayStillBeCopied() {
-        return (isStepOfMove || asksForCopy()) && !pair.ruledOut.contains(id);
+        boolean isCopy = isStepOfMove && !pair.idsOfOtherCalls.contains(id);
+        return (isCopy || asksForCopy()) && !pair.ruledOut.contains(id);
     }
 
     private boolean rulesOutCopy() {
