@@ -101,6 +101,7 @@ public final class BucketImport {
     private boolean deletes;
     private boolean dryRun;
     private boolean checksums = true;
+    private boolean holds = true;
     private Tags tags = Tags.ALL;
     private int parallelism = DEFAULT_PARALLELISM;
     private Consumer<Result> results = result -> {};
@@ -166,6 +167,11 @@ public final class BucketImport {
         return with(changed -> changed.checksums = value);
     }
 
+    /** Sets {@link #holds()}. */
+    public BucketImport withHolds(boolean value) {
+        return with(changed -> changed.holds = value);
+    }
+
     /** Sets {@link #tags()}. */
     public BucketImport withTags(Tags value) {
         return with(changed -> changed.tags = Objects.requireNonNull(value, "tags"));
@@ -219,6 +225,14 @@ public final class BucketImport {
         return checksums;
     }
 
+    /**
+     * Whether a file gets the retention and the legal hold of its object, which fails if the source hides them. Without that, the copy
+     * of a locked object can be deleted. Default: true.
+     */
+    public boolean holds() {
+        return holds;
+    }
+
     /** Default: {@link Tags#ALL}. */
     public Tags tags() {
         return tags;
@@ -246,6 +260,7 @@ public final class BucketImport {
         copy.deletes = deletes;
         copy.dryRun = dryRun;
         copy.checksums = checksums;
+        copy.holds = holds;
         copy.tags = tags;
         copy.parallelism = parallelism;
         copy.results = results;

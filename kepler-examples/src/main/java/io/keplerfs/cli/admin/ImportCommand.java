@@ -96,6 +96,11 @@ public final class ImportCommand extends ClientCommand implements ErrorReport.Wi
     private boolean noChecksums;
 
     @Option(
+            names = "--no-holds",
+            description = "Do not read retentions and legal holds. The copy of a locked object can then be deleted.")
+    private boolean noHolds;
+
+    @Option(
             names = "--parallel",
             paramLabel = "N",
             description = "Objects at a time. Default: " + BucketImport.DEFAULT_PARALLELISM + ".")
@@ -118,6 +123,7 @@ public final class ImportCommand extends ClientCommand implements ErrorReport.Wi
                 .withOverwrite(overwrite)
                 .withDryRun(dryRun)
                 .withTags(tags)
+                .withHolds(!noHolds)
                 .withChecksums(!noChecksums);
         return Words.named("--parallel", () -> options.withParallelism(parallel));
     }

@@ -97,7 +97,11 @@ public final class ImportRun {
         }
         walk.insist(this::refuseBackup);
         hasBucket = walk.insist(this::findOrCreateBucket);
-        walk.insist(() -> source.findObjectLock(plan.present().holds()));
+        if (options.holds()) {
+            walk.insist(source::findObjectLock);
+        } else {
+            source.ignoreHolds();
+        }
         nextFiles = Optional.of(ListOptions.prefix(options.prefix())).filter(any -> hasBucket);
         walk.continueWhile(this::askBothSides, failure -> true);
         while (true) {

@@ -195,16 +195,21 @@ public final class S3Source {
     }
 
     /**
-     * Asks whether the bucket has Object Lock. If so, each later call that tells a hold fails for an access key that may not read it.
+     * Asks whether the bucket has Object Lock. Unless the server denies that, each later call that tells the hold of a version fails for
+     * an access key that may not read it.
      *
-     * @param isExpected what to assume if the server does not tell
      * @return whether objects may have holds
      */
-    public boolean findObjectLock(boolean isExpected) throws IOException {
+    public boolean findObjectLock() throws IOException {
         return ofBucket(() -> {
-            holds.findLock(isExpected);
+            holds.findLock();
             return holds.mayExist();
         });
+    }
+
+    /** Each later call then says that its object has no hold. */
+    public void ignoreHolds() {
+        holds.ignore();
     }
 
     /** The present hold of an object, or none if another version has replaced it since the listing. It takes no request at a bucket without Object Lock. */

@@ -19,8 +19,11 @@ final class SourceHolds {
     /** What is known of the Object Lock of the bucket. */
     private enum Lock {
         ON,
+        /** The server does not tell. */
         SUSPECTED,
-        OFF
+        OFF,
+        /** The caller wants no holds. */
+        IGNORED
     }
 
     private final S3Sender sender;
@@ -33,7 +36,7 @@ final class SourceHolds {
     }
 
     /** See {@link S3Source#findObjectLock}. A server that ignores the parameter sends a listing. */
-    void findLock(boolean isExpected) throws IOException {
+    void findLock() throws IOException {
         try {
             Xml settings = sender.send(
                     SiteRequest.of("GET", "").withParameter("object-lock", ""),
@@ -44,16 +47,23 @@ final class SourceHolds {
             if (!isUntold && !error.isRefusedCall()) {
                 throw error;
             }
-            lock = isUntold && isExpected ? Lock.SUSPECTED : Lock.OFF;
+            lock = isUntold ? Lock.SUSPECTED : Lock.OFF;
         }
     }
 
+    void ignore() {
+        lock = Lock.IGNORED;
+    }
+
     boolean mayExist() {
-        return lock != Lock.OFF;
+        return lock == Lock.ON || lock == Lock.SUSPECTED;
     }
 
     /** The legal hold, and a retention that still runs. */
     Hold read(String key, ObjectHead head, Instant now) throws IOException {
+        if (lock == Lock.IGNORED) {
+            return Hold.NONE;
+        }
         String status = head.headers().firstValue(HEADER + "legal-hold").orElse("");
         String mode = head.headers().firstValue(HEADER + "mode").orElse("");
         String end = head.headers().firstValue(HEADER + "retain-until-date").orElse("");
@@ -91,7 +101,8 @@ final class SourceHolds {
             if (error.is("AccessDenied")) {
                 throw new ForbiddenException(
                         site + " does not show whether the object is locked. Allow s3:GetBucketObjectLockConfiguration,"
-                                + " s3:GetObjectRetention and s3:GetObjectLegalHold: " + error.getMessage(),
+                                + " s3:GetObjectRetention and s3:GetObjectLegalHold, or leave the holds out with --no-holds: "
+                                + error.getMessage(),
                         error);
             } else if (known == Lock.SUSPECTED && (error.is("InvalidRequest") || error.isNotImplemented())) {
                 lock = Lock.OFF;

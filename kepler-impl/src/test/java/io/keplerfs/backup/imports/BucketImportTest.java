@@ -581,6 +581,32 @@ class BucketImportTest {
         assertThat(results.get("b").detail()).contains("s3:GetObjectRetention", "s3:GetObjectLegalHold");
     }
 
+    @Test
+    void aHiddenHoldAlsoFailsItsObjectIfTheBucketAllowsNoHolds() throws IOException {
+        source.hasObjectLock = true;
+        source.hidesLocks = true;
+        source.put("a", "x").headers = Map.of("x-amz-object-lock-legal-hold", "ON");
+
+        assertThat(run(plain)).isEqualTo("a FAILED");
+        assertThat(results.get("a").detail()).contains("s3:GetBucketObjectLockConfiguration", "--no-holds");
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void withoutHoldsAnImportNeitherAsksForThemNorCopiesThem(boolean hidesLocks) throws IOException {
+        source.hasObjectLock = true;
+        source.hidesLocks = hidesLocks;
+        source.put("a", "x").headers = Map.of("x-amz-object-lock-legal-hold", "ON");
+        BucketImport withoutHolds = plain.withHolds(false);
+
+        assertThat(run(withoutHolds.withDryRun(true))).isEqualTo("a COPIED");
+        assertThat(run(withoutHolds)).isEqualTo("a COPIED");
+        assertThat(run(withoutHolds)).isEqualTo("a UNCHANGED");
+
+        assertThat(file("a").notes().hold()).isEqualTo(Hold.NONE);
+        assertThat(source.requests).noneMatch(request -> request.matches(".*(object-lock|retention|legal-hold).*"));
+    }
+
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
     void aSourceWithoutObjectLockIsNotAskedForHolds(boolean hidesLocks) throws IOException {
@@ -589,7 +615,10 @@ class BucketImportTest {
         assertThat(run(plain)).isEqualTo("a COPIED");
         source.requests.clear();
         assertThat(run(plain)).isEqualTo("a UNCHANGED");
-        assertThat(source.requests).noneMatch(request -> request.matches("\\w+ /photos/a(?!\\?tagging).*"));
+        assertThat(source.requests)
+                .filteredOn(request -> request.matches("\\w+ /photos/a(?!\\?tagging).*"))
+                .as("only its headers tell that an object has no version, and so no lock")
+                .hasSize(hidesLocks ? 1 : 0);
 
         allowHolds();
         source.put("b", "x");
