@@ -141,7 +141,10 @@ public final class RestorePlan {
         return new RestorePlan(new Backup(Tool.IMPORT, name, Optional.empty(), false, false), name, found, true, false);
     }
 
-    /** A policy names its bucket. Under another name, a wildcard could let its grants match, and not its denials. */
+    /**
+     * A policy names its bucket. Under another name, a wildcard could let its grants match, and not its denials. Such a bucket is also
+     * usually a drill, which nobody could remove if its files got the default retention.
+     */
     private BucketSettings wantedAs(String name) {
         if (backup.tool == Tool.RESTORE) {
             return only(BucketSettings.DEFAULTS.withVersioning(Versioning.ON), original, S3Notes.ENCRYPTION::equals);
@@ -149,6 +152,7 @@ public final class RestorePlan {
             return only(BucketSettings.DEFAULTS, original, note -> true);
         }
         BucketSettings settings = hasOtherName ? original.withoutNote(S3Notes.POLICY) : original;
+        settings = hasOtherName && !appliesSettings ? settings.withoutNote(S3Notes.LOCK) : settings;
         return settings.equals(original)
                 ? original
                 : withAcl(settings, CopyAccess.between(backup.bucket, original, name, settings)::notesOf);
@@ -196,7 +200,7 @@ public final class RestorePlan {
         if (isNew) {
             next = withNotes(fresh(), withVersioning(wanted, now), Predicate.not(now.notes()::containsKey));
             next = backup.tool == Tool.RESTORE ? next : next.withNote(RESTORING, "");
-            next = backup.tool == Tool.MIRROR_RESTORE && hasOtherName ? next.withNote(SPARE_OF, backup.bucket) : next;
+            next = hasOtherName && backup.tool != Tool.REBUILD ? next.withNote(SPARE_OF, backup.bucket) : next;
         }
         if (appliesSettings && backup.tool != Tool.RESTORE) {
             Predicate<String> stays = note -> comesLast(note) || (hasOtherName && note.equals(S3Notes.POLICY));

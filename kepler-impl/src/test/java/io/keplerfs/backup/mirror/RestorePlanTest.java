@@ -38,7 +38,9 @@ class RestorePlanTest {
             MIRROR_RESTORE | ''          | owner           | versions lock encrypt policy expiry owner  | public retained encrypted | owner
             MIRROR_RESTORE | interrupted | ''              | versions lock encrypt policy expiry        | public retained encrypted | ''
             MIRROR_RESTORE | past        | ''              | versions lock encrypt policy               | retained encrypted        | expiry
-            MIRROR_RESTORE | drill       | ''              | versions lock encrypt expiry               | retained encrypted        | policy
+            MIRROR_RESTORE | drill       | ''              | versions holds encrypt expiry              | encrypted                 | object lock,policy
+            MIRROR_RESTORE | drill interrupted | ''        | versions holds encrypt expiry              | encrypted                 | object lock,policy
+            MIRROR_RESTORE | drill apply | ''              | versions lock encrypt expiry               | public retained encrypted | policy
             MIRROR_RESTORE | original    | ''              | ''                                         | ''                       | encryption,expiry,holds,object lock,policy,versioning
             MIRROR_RESTORE | files       | ''              | ''                                         | ''                       | encryption,expiry,holds,object lock,policy,versioning
             MIRROR_RESTORE | ''          | 2h              | 2h                                         | ''                       | encryption,expiry,holds,object lock,policy,versioning
@@ -157,6 +159,7 @@ class RestorePlanTest {
             settings = switch (word) {
                 case "versions" -> settings.withVersioning(Versioning.ON);
                 case "lock" -> settings.withHolds().withNote(S3Notes.LOCK, lock);
+                case "holds" -> settings.withHolds();
                 case "note-of-lock" -> settings.withNote(S3Notes.LOCK, lock);
                 case "encrypt" -> settings.withEncryption();
                 case "policy" -> settings.withNote(S3Notes.POLICY, RestoredSettingsTest.POLICY);

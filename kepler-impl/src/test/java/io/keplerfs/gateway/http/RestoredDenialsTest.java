@@ -166,6 +166,21 @@ class RestoredDenialsTest {
     }
 
     @Test
+    void aRepeatedRestoreIntoAnotherBucketGetsANewDenial() throws IOException {
+        create(VERSIONED, "s3:*", "other-folder/*");
+        PastFolder past = PastFolder.of(embedded, name, "", Instant.now().plusSeconds(1));
+        past.restoreInto(spare, FolderOptions.defaults());
+        embedded.changeBucket(
+                name,
+                now -> now.withNote(
+                        S3Notes.POLICY, now.notes().get(S3Notes.POLICY).replace("other-folder/", "hr/")));
+
+        past.restoreInto(spare, FolderOptions.defaults());
+
+        assertOnlyTheDenialHolds();
+    }
+
+    @Test
     void aRestoreIntoAnotherBucketHasTheDenialsAndCanBeRepeated() throws IOException {
         create(VERSIONED, "s3:PutObject", "hr/*");
         PastFolder past = PastFolder.of(root, name, "", Instant.now().plusSeconds(1));
