@@ -44,6 +44,9 @@ public final class SweptPath implements AutoCloseable {
         /** Runs the query, and looks for the files of its first keys. Once they were here, the cluster remembers that instead. */
         FirstRows compareFirstRows() throws KeplerException, InterruptedException;
 
+        /** Notes for good that this cluster is the home of the path, although it may lack the files of the rows. */
+        void acceptLoss() throws KeplerException;
+
         /** Stores the order to erase the files there that no row names. */
         Erasure orderErasure(String keyOrFolder) throws KeplerException;
     }
@@ -121,6 +124,9 @@ public final class SweptPath implements AutoCloseable {
         public FirstRows compareFirstRows() {
             return FirstRows.NONE;
         }
+
+        @Override
+        public void acceptLoss() {}
 
         @Override
         public Erasure orderErasure(String keyOrFolder) {

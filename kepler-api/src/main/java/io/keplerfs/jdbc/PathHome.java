@@ -104,6 +104,17 @@ final class PathHome {
         return FirstRows.HAVE_THEIR_FILES;
     }
 
+    /** See {@link SweptPath.Listener#acceptLoss}. */
+    void acceptLoss() throws KeplerException {
+        try {
+            if (!StoredKeys.compared(settings).exists()) {
+                mark(StoredKeys.compared(settings));
+            }
+        } catch (ForbiddenException cannotSweep) {
+            // As in isHome.
+        }
+    }
+
     /** A restore or a merge brings files with other stamps, so only the missing ones count. */
     private int countFilesOfOthers(Set<String> keys) throws KeplerException {
         Optional<KeyStamp> own = stamp();

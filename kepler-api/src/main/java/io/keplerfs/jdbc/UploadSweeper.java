@@ -238,6 +238,11 @@ public final class UploadSweeper implements AutoCloseable {
         }
 
         @Override
+        public void acceptLoss() throws KeplerException {
+            home.acceptLoss();
+        }
+
+        @Override
         public SweptPath.Erasure orderErasure(String keyOrFolder) throws KeplerException {
             SweptPath.Erasure order = schedule.orderErasure(keyOrFolder);
             return isCommit -> {

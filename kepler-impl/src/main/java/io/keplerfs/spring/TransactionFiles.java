@@ -91,7 +91,8 @@ final class TransactionFiles implements TransactionSynchronization {
         stored.keySet().forEach(SweptPath.Listener::requestReading);
         if (status == STATUS_COMMITTED) {
             givenUp.forEach(addToLedger);
-        } else if (status == STATUS_ROLLED_BACK) {
+        } else {
+            // Spring calls the outcome unknown also if JPA has refused an entity in the flush of the commit.
             stored.forEach(addToLedger);
         }
     }

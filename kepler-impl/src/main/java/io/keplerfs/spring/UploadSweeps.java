@@ -180,8 +180,11 @@ final class UploadSweeps implements SmartLifecycle, AutoCloseable {
         started.complete(sweepers.values());
         report();
         entries.forEach((name, entry) -> {
-            if (!entry.acceptsLoss()) {
-                begin(Objects.requireNonNull(checks.get(name)), entry.path());
+            LossCheck check = Objects.requireNonNull(checks.get(name));
+            if (entry.acceptsLoss()) {
+                newThread(check.skip(sweeperOf(entry.path()))).start();
+            } else {
+                begin(check, entry.path());
             }
         });
     }
@@ -264,17 +267,23 @@ final class UploadSweeps implements SmartLifecycle, AutoCloseable {
     private void begin(LossCheck check, UploadPath path) {
         List<SweptPath.Listener> all =
                 entries.values().stream().map(entry -> sweeperOf(entry.path())).toList();
-        Thread thread = new IsolatedThreads().newThread("kepler-sweep", check.begin(sweeperOf(path), all));
-        endings.add(() -> {
-            thread.interrupt();
-            Uninterruptibles.joinUninterruptibly(thread, BRIEF_WAIT);
-        });
+        Thread thread = newThread(check.begin(sweeperOf(path), all));
         KeplerNode node = beans.getBeanProvider(KeplerNode.class).getIfUnique();
         endings.add(Provisioning.expectFiles(node == null ? client() : node.cluster(), path, check));
         thread.start();
         if (node == null || node.health().ready()) {
             var unused = HealthReport.within(BRIEF_WAIT, check.decided(), false);
         }
+    }
+
+    /** It ends with this bean. */
+    private Thread newThread(Runnable work) {
+        Thread thread = new IsolatedThreads().newThread("kepler-sweep", work);
+        endings.add(() -> {
+            thread.interrupt();
+            Uninterruptibles.joinUninterruptibly(thread, BRIEF_WAIT);
+        });
+        return thread;
     }
 
     private KeplerCluster client() {

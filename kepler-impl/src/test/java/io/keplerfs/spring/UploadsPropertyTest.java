@@ -54,6 +54,8 @@ import org.springframework.jdbc.datasource.DataSourceTransactionManager;
 import org.springframework.jdbc.datasource.DriverManagerDataSource;
 import org.springframework.mock.env.MockEnvironment;
 import org.springframework.transaction.TransactionDefinition;
+import org.springframework.transaction.TransactionSystemException;
+import org.springframework.transaction.support.DefaultTransactionStatus;
 import org.springframework.transaction.support.TransactionTemplate;
 
 /** Starts applications with {@code kepler.uploads} on H2. The rules of the sweep itself are tested in virtual time. */
@@ -126,6 +128,34 @@ class UploadsPropertyTest {
                 store(kepler, "documents/");
                 status.setRollbackOnly();
             });
+
+            await().untilAsserted(
+                            () -> assertThat(kepler.bucket("files").stream("").map(file -> file.key()))
+                                    .isEqualTo(committed));
+        });
+    }
+
+    /** JPA ends in this way if Bean Validation refuses an entity in the flush of the commit. */
+    @Test
+    @Tag("long")
+    void afterAFailedCommitTheQueryDecidesAboutItsFiles() {
+        DataSourceTransactionManager failing = new DataSourceTransactionManager(database) {
+            @Override
+            protected void doCommit(DefaultTransactionStatus status) {
+                super.doCommit(status);
+                throw new TransactionSystemException("the outcome is unknown");
+            }
+        };
+        application().withPropertyValues(DOCUMENTS + "after=1s").run(context -> {
+            KeplerTemplate kepler = context.getBean(KeplerTemplate.class);
+            List<String> committed = new ArrayList<>();
+
+            assertThatThrownBy(() -> new TransactionTemplate(failing).executeWithoutResult(status -> {
+                        committed.add(store(kepler, "documents/"));
+                        sql.update("INSERT INTO document VALUES (?)", committed.get(0));
+                        store(kepler, "documents/");
+                    }))
+                    .isInstanceOf(TransactionSystemException.class);
 
             await().untilAsserted(
                             () -> assertThat(kepler.bucket("files").stream("").map(file -> file.key()))
@@ -358,11 +388,16 @@ class UploadsPropertyTest {
 
     @Test
     void onePropertyAcceptsTheLossOfAllFiles() {
-        sql.update("INSERT INTO document VALUES ('documents/a')");
+        sql.update("INSERT INTO document VALUES (?)", OF_ANOTHER_CLUSTER);
         application().withPropertyValues(DOCUMENTS + "accept-loss=true").run(context -> {
             await().until(() -> health(context).getStatus().equals(Status.UP));
-            assertThat(context.getBean(KeplerTemplate.class).bucket("files").exists("documents/a"))
+            assertThat(context.getBean(KeplerTemplate.class).bucket("files").exists(OF_ANOTHER_CLUSTER))
                     .isFalse();
+
+            SweptPath.Listener ofNextStart = SweptPath.find(context.getBean(KeplerCluster.class), "files", "documents/")
+                    .orElseThrow();
+            await().until(() -> !ofNextStart.lacksAllFiles());
+            await().until(() -> ofNextStart.compareFirstRows() == SweptPath.FirstRows.HAVE_THEIR_FILES);
         });
     }
 

@@ -83,6 +83,29 @@ public final class LossCheck implements SweptPath.Verdict {
         };
     }
 
+    /** Replaces {@link #begin}. The returned work ends when the cluster has noted that later starts pass too, or its thread is interrupted. */
+    public Runnable skip(SweptPath.Listener sweeper) {
+        return () -> {
+            try {
+                while (!accept(sweeper)) {
+                    Thread.sleep(SHORTEST_PAUSE.toMillis());
+                }
+            } catch (InterruptedException | IllegalStateException closing) {
+                log.debug("the loss in {} is not noted: {}", path, closing.toString());
+            }
+        };
+    }
+
+    private boolean accept(SweptPath.Listener sweeper) {
+        try {
+            sweeper.acceptLoss();
+            return true;
+        } catch (KeplerException failure) {
+            log.debug("the loss in {} is not noted yet: {}", path, failure.toString());
+            return false;
+        }
+    }
+
     private void look(SweptPath.Listener sweeper, List<SweptPath.Listener> all) throws InterruptedException {
         long beganNanos = System.nanoTime();
         try {

@@ -538,6 +538,11 @@ public final class UploadsWorkload implements Workload {
         }
 
         @Override
+        public void acceptLoss() {
+            throw new AssertionError("only a start does that");
+        }
+
+        @Override
         public void noteRow(String key) {
             throw new AssertionError("no request writes through Hibernate");
         }
