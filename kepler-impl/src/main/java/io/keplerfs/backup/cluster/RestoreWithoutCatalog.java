@@ -1,6 +1,5 @@
 package io.keplerfs.backup.cluster;
 
-import io.keplerfs.BucketSettings;
 import io.keplerfs.IndeterminateException;
 import io.keplerfs.KeplerException;
 import io.keplerfs.UnavailableException;
@@ -12,8 +11,8 @@ import io.keplerfs.backup.restore.SiteCopy;
 import io.keplerfs.backup.site.SitePlace;
 import io.keplerfs.base.notes.FollowRule;
 import io.keplerfs.follow.targets.TargetLink;
+import io.keplerfs.inner.UploadPath;
 import io.keplerfs.restore.InnerCopy;
-import io.keplerfs.restore.RestorePlan;
 import java.io.IOException;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -27,7 +26,8 @@ import org.slf4j.LoggerFactory;
  * Recognizes and completes a restore by 0.1.0-M8. That release restores only the buckets at a root, and takes their claims. So the catalog
  * still names the cluster before, and the other buckets are only at the target.
  *
- * <p>Clients may use those buckets already, so each gets its files as from {@code kepler mirror restore}, which replaces no newer file.
+ * <p>A sweep has made a new trash meanwhile, whose mirror would stop at the copies of the former one. So the trash gets those files. The
+ * copies of any other bucket stay as they are, because only an operator knows whether its files are still wanted.
  *
  * @param seen a catalog that another cluster owns
  * @param restored the buckets that this cluster has restored in that way
@@ -64,7 +64,7 @@ record RestoreWithoutCatalog(BackupPlan plan, BackupEnvironment environment, See
     void complete() throws IOException {
         List<String> left = new ArrayList<>();
         for (Entry entry : seen.catalog().entries()) {
-            if (entry.exists() && hasClaimOfAnother(entry) && !(isAwaited(entry.name()) && fetch(entry))) {
+            if (entry.exists() && hasClaimOfAnother(entry) && !(isAwaitedTrash(entry.name()) && fetch(entry))) {
                 left.add(entry.name());
             }
         }
@@ -73,8 +73,8 @@ record RestoreWithoutCatalog(BackupPlan plan, BackupEnvironment environment, See
                 "an earlier release has restored {} from {}, so this cluster takes that backup over", restored, target);
         if (!left.isEmpty()) {
             log.warn(
-                    "the buckets {} may lack files, versions or settings that their copies at {} have, so these stay as they are."
-                            + " 'kepler mirror restore' names the differences, and 'kepler mirror adopt' lets the backup go on",
+                    "an earlier release has not restored the buckets {}. Their copies stay at {}, and the next restore brings them back."
+                            + " 'kepler mirror restore' and 'kepler mirror adopt' fetch them now",
                     left,
                     target);
         }
@@ -87,8 +87,10 @@ record RestoreWithoutCatalog(BackupPlan plan, BackupEnvironment environment, See
     }
 
     /** A mirror that was added by hand has its own place. */
-    private boolean isAwaited(String bucket) throws KeplerException {
+    private boolean isAwaitedTrash(String bucket) throws KeplerException {
         return plan.covers(bucket)
+                && restored.stream()
+                        .anyMatch(swept -> new UploadPath(swept, "").trash().equals(bucket))
                 && environment
                         .find(bucket)
                         .flatMap(info -> FollowRule.in(
@@ -97,18 +99,17 @@ record RestoreWithoutCatalog(BackupPlan plan, BackupEnvironment environment, See
     }
 
     /** Returns whether this cluster has adopted the copies. One that cannot be fetched must not keep the other buckets from their backup. */
-    private boolean fetch(Entry entry) throws IOException {
+    private boolean fetch(Entry trash) throws IOException {
         BackupHome home = seen.home();
-        SitePlace place = home.placeOf(entry);
+        SitePlace place = home.placeOf(trash);
         try (TargetLink link = environment.links().apply(home.target());
                 SiteCopy copy = new SiteCopy(
-                        environment.cluster(), entry.name(), environment.sites().open(link, place), link)) {
+                        environment.cluster(), trash.name(), environment.sites().open(link, place), link)) {
             MirrorCopy.Report report = copy.restoreWithAdvice(
                             MirrorCopy.RestoreOptions.defaults(), finding -> {}, log::warn)
                     .report();
-            log.info("fetched the earlier files of {}: {}", entry.name(), report.counts());
+            log.info("fetched the earlier files of {}: {}", trash.name(), report.counts());
             if (report.count(MirrorCopy.Outcome.FAILED) + report.count(MirrorCopy.Outcome.DIFFERENT) > 0
-                    || hasMoreThanBucket(entry)
                     || !home.read().map(Seen::etag).equals(Optional.of(seen.etag()))) {
                 return false;
             }
@@ -117,16 +118,8 @@ record RestoreWithoutCatalog(BackupPlan plan, BackupEnvironment environment, See
         } catch (UnavailableException | IndeterminateException passing) {
             throw passing;
         } catch (KeplerException refused) {
-            log.warn("cannot fetch the earlier files of {}: {}", entry.name(), refused.getMessage());
+            log.warn("cannot fetch the earlier files of {}: {}", trash.name(), refused.getMessage());
             return false;
         }
-    }
-
-    /** Whether an adoption would erase older versions, which this restore does not bring, or a setting that protects the files. */
-    private boolean hasMoreThanBucket(Entry entry) throws KeplerException {
-        BucketSettings saved = entry.bucket().info().settings();
-        BucketSettings present = environment.cluster().bucketInfo(entry.name()).settings();
-        return saved.versioning() != BucketSettings.Versioning.OFF
-                || !RestorePlan.stricter(saved, present).isEmpty();
     }
 }

@@ -3,14 +3,10 @@ package io.keplerfs.sim.platform;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.keplerfs.Bucket;
-import io.keplerfs.BucketSettings;
-import io.keplerfs.BucketSettings.Versioning;
 import io.keplerfs.DeleteOptions;
-import io.keplerfs.FileInfo;
 import io.keplerfs.FileVersion;
 import io.keplerfs.KeplerCluster;
 import io.keplerfs.ListOptions;
-import io.keplerfs.Versions;
 import io.keplerfs.admin.AccessKeyOptions;
 import io.keplerfs.admin.AccessKeys;
 import io.keplerfs.admin.FollowerStatus;
@@ -344,75 +340,10 @@ class BackupCatalogTest {
             deployWithBackup(run);
 
             assertThat(any(run).askForHealth().reason()).doesNotContain("stopped");
-            assertThat(filesOf(run)).contains("reports/old");
             new BackupScenes(run).recreate(run.platform.wanted());
-            assertThat(filesOf(run)).contains("reports/old", UPLOADS.trash() + "/before", UPLOADS.trash() + "/after");
+            assertThat(String.join("\n", new CatalogScenes(run).ask(CatalogScenes::describe)))
+                    .contains("reports/old", UPLOADS.trash() + "/before", UPLOADS.trash() + "/after");
         });
-    }
-
-    /** As {@link #restoreAsLastRelease}. The application then creates the bucket "notes" again, and writes one of its two files. */
-    private static void restoreAsLastReleaseAndRewriteANote(PlatformRun run, Versioning versioning) {
-        CatalogScenes scenes = new CatalogScenes(run);
-        scenes.ask(cluster -> {
-            cluster.createBucket("notes", BucketSettings.DEFAULTS.withVersioning(versioning));
-            Bucket notes = cluster.bucket("notes");
-            notes.put("kept", new byte[1]);
-            notes.put("kept", new byte[2]);
-            return notes.put("rewritten", new byte[3]);
-        });
-        restoreAsLastRelease(run);
-        scenes.ask(cluster -> {
-            Versions versions = cluster.bucket("notes").versions();
-            for (FileVersion version : versions.list("")) {
-                versions.delete(version.file().key(), version.file().version(), DeleteOptions.defaults());
-            }
-            cluster.deleteBucket("notes");
-            return cluster.createBucket("notes").put("rewritten", new byte[4]);
-        });
-    }
-
-    @Test
-    void aBucketThatTheLastReleaseHasCreatedAgainGetsItsEarlierFiles() {
-        PlatformRun.check(temporary(), run -> {
-            restoreAsLastReleaseAndRewriteANote(run, Versioning.OFF);
-
-            deployWithBackup(run);
-
-            assertThat(filesOf(run)).contains("notes/kept 2", "notes/rewritten 4");
-            new BackupScenes(run).recreate(run.platform.wanted());
-            assertThat(filesOf(run)).contains("notes/kept 2", "notes/rewritten 4");
-        });
-    }
-
-    @Test
-    void aBucketThatTheLastReleaseHasLeftOutKeepsItsOlderVersionsAtTheTarget() {
-        PlatformRun.check(temporary(), run -> {
-            restoreAsLastReleaseAndRewriteANote(run, Versioning.ON);
-            ListOptions older = ListOptions.prefix(SiteKeys.BUCKETS + "notes/");
-            List<FileInfo> before =
-                    atTarget(run, copies -> copies.listPage(older).files());
-
-            run.platform.backup = Settings.PRODUCTION;
-            Instance updated = run.platform.start();
-            run.world.pass(CatalogScenes.SAVED_WITHIN);
-
-            assertThat(filesOf(run)).contains("notes/kept 2", "notes/rewritten 4");
-            assertThat(updated.askForHealth().reason()).contains("[notes]", "kepler mirror list");
-            assertThat(BackupCatalogTest.<List<FileInfo>>atTarget(
-                            run, copies -> copies.listPage(older).files()))
-                    .isNotEmpty()
-                    .isEqualTo(before);
-            new CatalogScenes(run).ask(cluster -> {
-                CatalogScenes.delete(cluster, "notes");
-                return true;
-            });
-            run.platform.stop(updated);
-            deployWithBackup(run);
-        });
-    }
-
-    private static String filesOf(PlatformRun run) {
-        return String.join("\n", new CatalogScenes(run).ask(CatalogScenes::describe));
     }
 
     @Test
