@@ -281,6 +281,7 @@ final class MirrorCopyActions {
             if (restored.canApplySettings() && !flags.applySettings) {
                 output.note(
                         "The settings above differ from the backup, so the files may be less protected than they were."
+                                + (restored.original().equals(bucket) ? "" : " That is normal in a drill.")
                                 + " To take the settings of the backup, run this command again with --apply-settings."
                                 + " The files then get the holds of their copies too, and nobody can end one in the mode COMPLIANCE. "
                                 + RestorePlan.RISK_OF_APPLYING + "." + ONLY_KEYS);

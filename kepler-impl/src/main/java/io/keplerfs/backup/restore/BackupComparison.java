@@ -4,9 +4,11 @@ import static io.keplerfs.backup.restore.FileWalk.found;
 
 import io.keplerfs.Bucket;
 import io.keplerfs.BucketInfo;
+import io.keplerfs.BucketSettings.Versioning;
 import io.keplerfs.CopyAccess;
 import io.keplerfs.FileInfo;
 import io.keplerfs.FileSnapshot;
+import io.keplerfs.Hold;
 import io.keplerfs.ListOptions;
 import io.keplerfs.ListPage;
 import io.keplerfs.Notes;
@@ -23,9 +25,11 @@ import io.keplerfs.backup.site.CopySeal;
 import io.keplerfs.backup.site.Origin;
 import io.keplerfs.backup.site.Site;
 import io.keplerfs.backup.site.StoredContent;
+import io.keplerfs.backup.site.VersionList;
 import io.keplerfs.restore.RestorePlan;
 import io.keplerfs.restore.StateDate;
 import io.keplerfs.text.S3Notes;
+import io.keplerfs.values.VersionId;
 import java.io.IOException;
 import java.time.Instant;
 import java.util.List;
@@ -68,6 +72,13 @@ record BackupComparison(
         loadProof();
         meter.begin(proof.expectedFiles());
         eachCopy((key, copy, arrivedAt) -> ofFile(key, copy, arrivedAt, terms));
+        if (claim.filter(saved -> saved.settings().versioning() != Versioning.OFF)
+                .isPresent()) {
+            Site.forEach(
+                    next -> walk.insist(() -> site.listBelow(VersionList.LISTS, false, next)),
+                    list -> walk.submit(list.key(), () -> ofOlderVersions(list.key()), false));
+            walk.awaitIdle();
+        }
         if (!terms.hasLastWord) {
             eachLeftover(terms.rebuiltBefore, walk::record);
         }
@@ -235,6 +246,35 @@ record BackupComparison(
                 age == Age.OLDER
                         ? "the target has a newer version"
                         : "the target has another version, which may be newer");
+    }
+
+    /** Only the setting {@code backup} saves older versions. Its mirror deletes the copy of each one that the bucket lacks. */
+    private Optional<Finding> ofOlderVersions(String nameOfList) throws IOException {
+        Optional<Site.Entry> stored = site.stat(nameOfList, Optional.empty());
+        if (stored.isEmpty()) {
+            return Optional.empty();
+        }
+        VersionList list = VersionList.read(stored.get(), site.open(stored.get()));
+        int lacking = 0;
+        boolean isHeld = false;
+        for (VersionList.Line line : list.lines()) {
+            Optional<VersionId> id = Optional.of(line.stamp().id());
+            if (!line.isMarker()
+                    && !id.equals(list.current())
+                    && files.versions().find(list.key(), id).isEmpty()) {
+                Hold hold = line.stamp().hold();
+                lacking++;
+                isHeld |= hold.legal() || hold.until().isAfter(walk.clock().wall());
+            }
+        }
+        return lacking == 0
+                ? Optional.empty()
+                : found(
+                        list.key(),
+                        Outcome.EXTRA,
+                        "only the target has " + lacking + " of its older versions"
+                                + (isHeld ? ", also one under a hold" : "")
+                                + ". Only an empty cluster with the setting 'backup' restores those");
     }
 
     /** An ACL has no date. It counts as a decision if a user has written the file after its copy, or has chosen its time. */

@@ -258,6 +258,9 @@ record MirrorRestore(
         RestorePlan plan = walk.insist(() -> options.isDryRun()
                 ? destination.plan(backup, options.appliesSettings())
                 : destination.prepare(backup, options.appliesSettings()));
+        if (replacesOriginal && !hasOriginal && exact.isEmpty()) {
+            requireDenials(latest.settings().orElseThrow(), plan);
+        }
         if (leavesMarks) {
             store(Mark.BEGUN);
         }
@@ -371,6 +374,15 @@ record MirrorRestore(
         if (note.isPresent() && due.isPresent()) {
             String cursor = walk.insist(() -> new PrefixWatch(files.bucket(), "").cursorOfNow());
             asked.start.accept(new MirrorStart(cursor, note.get(), due.get()));
+        }
+    }
+
+    /** An application may have created the lost bucket again. That bucket keeps its own policy, which must not open the restored files. */
+    private void requireDenials(BucketSettings saved, RestorePlan plan) throws PreconditionFailedException {
+        if (new SettingsRisk(name, saved, name, plan.present()).lacksDenialOfReads()) {
+            throw new PreconditionFailedException("the policy of the backup has a Deny of reads that " + name
+                    + " lacks, so no file was restored. Add that statement to its policy, or pass --apply-settings. "
+                    + RestorePlan.RISK_OF_APPLYING);
         }
     }
 

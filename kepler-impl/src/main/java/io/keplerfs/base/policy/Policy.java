@@ -95,6 +95,15 @@ public final class Policy {
         return !inherited.statements().isEmpty() || statements.stream().anyMatch(statement -> !statement.allows());
     }
 
+    /** The number of its own statements that deny somebody the reading of files. */
+    public long denialsOfReads() {
+        Evaluation evaluation = new Evaluation(Optional.empty());
+        return statements.stream()
+                .filter(statement -> !statement.allows()
+                        && statement.actions().includes(pattern -> pattern.matches("s3:getobject", evaluation)))
+                .count();
+    }
+
     /** Whether a statement may deny for one key what it does not deny for another. One that demands TLS for all keys does not. */
     public boolean deniesByKey(String bucket) {
         return statements.stream()

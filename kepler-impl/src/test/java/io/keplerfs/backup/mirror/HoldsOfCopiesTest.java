@@ -19,12 +19,14 @@ import io.keplerfs.admin.MirrorCopy.Outcome;
 import io.keplerfs.admin.MirrorCopy.Report;
 import io.keplerfs.admin.MirrorCopy.RestoreOptions;
 import io.keplerfs.backup.restore.SiteCopy;
+import io.keplerfs.backup.site.SourceNode;
 import io.keplerfs.restore.InnerCopy.Adoption;
 import java.io.IOException;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -109,6 +111,33 @@ class HoldsOfCopiesTest {
         for (String key : files.keySet()) {
             assertThat(holdOf(restored, key)).as(key).isEqualTo(files.get(key));
         }
+    }
+
+    @Test
+    void anAdoptionGivesUpOlderVersionsOnlyByForce() throws IOException {
+        two.owner = Optional.of(
+                new SourceNode.BackupOwner("offsite", List::of, Optional::empty, (cluster, bucket) -> Set.of()));
+        allowHolds();
+        for (String key : List.of("held", "deleted", "replaced")) {
+            TwoSites.put(two.source, key, "first");
+        }
+        setHold(two.source, "held", LEGAL);
+        two.source.delete("deleted");
+        MirrorDelivery mirror = two.mirror("held", "replaced", "single");
+        deliver(mirror, "deleted");
+        mirror.afterChanges(true, false);
+        two.copyOf(name).adopt(false, two.findings::add);
+        assertThat(restoreAfterLoss()).matches(Report::isClean);
+
+        assertThatThrownBy(() -> successorsCopy().adopt(false, two.findings::add))
+                .isInstanceOf(PreconditionFailedException.class);
+
+        assertThat(two.keys(Outcome.EXTRA)).containsExactly("deleted", "held", "replaced");
+        assertThat(two.findings)
+                .filteredOn(finding -> finding.detail().contains("under a hold"))
+                .extracting(finding -> finding.key())
+                .containsExactly("held");
+        successorsCopy().adopt(true, finding -> {});
     }
 
     @Test

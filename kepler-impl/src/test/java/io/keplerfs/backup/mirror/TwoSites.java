@@ -59,6 +59,9 @@ final class TwoSites {
     /** Those of the node that runs the mirror. Without keys, it writes no MACs. */
     WrappingKeys wrappingKeys = new WrappingKeys(Optional.empty(), new Random(1));
 
+    /** Present for a mirror of the setting {@code backup}. */
+    Optional<SourceNode.BackupOwner> owner = Optional.empty();
+
     TwoSites(KeplerCluster cluster) throws KeplerException {
         this.cluster = cluster;
         SystemBucket.create(cluster);
@@ -118,7 +121,7 @@ final class TwoSites {
                 options,
                 to,
                 link(),
-                new SourceNode(start, () -> forcedEpoch, wrappingKeys));
+                new SourceNode(start, () -> forcedEpoch, wrappingKeys, owner));
         mirror.begin(position);
         return mirror;
     }

@@ -3,9 +3,14 @@ package io.keplerfs.gateway.http;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.keplerfs.Bucket;
 import io.keplerfs.BucketSettings;
 import io.keplerfs.ForbiddenException;
+import io.keplerfs.InMemoryNetwork;
 import io.keplerfs.KeplerCluster;
+import io.keplerfs.KeplerNode;
+import io.keplerfs.KeplerOptions;
+import io.keplerfs.PreconditionFailedException;
 import io.keplerfs.admin.ConfigBackup;
 import io.keplerfs.admin.ConfigBackup.ApplyOptions;
 import io.keplerfs.admin.MirrorCopy;
@@ -15,6 +20,7 @@ import io.keplerfs.backup.mirror.ManualMirror;
 import io.keplerfs.backup.restore.SiteCopy;
 import io.keplerfs.backup.site.SiteKeys;
 import io.keplerfs.base.encryption.WrappingKeys;
+import io.keplerfs.base.policy.Policy;
 import io.keplerfs.folder.FolderOptions;
 import io.keplerfs.folder.PastFolder;
 import io.keplerfs.follow.targets.TargetLink;
@@ -31,6 +37,8 @@ import org.jspecify.annotations.NullMarked;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** A Deny for everybody follows its files through a remote restore or promotion, and stops neither. */
 @NullMarked
@@ -149,6 +157,37 @@ class RestoredDenialsTest {
         drill.restore(RestoreOptions.defaults(), finding -> {});
 
         assertOnlyTheDenialHolds();
+    }
+
+    @ParameterizedTest
+    @CsvSource({"s3:Get*, true", "s3:DeleteObject, false"})
+    void aBucketThatWasCreatedAgainGetsNoFileWhoseReadersItWouldNotDeny(String action, boolean isRefused)
+            throws IOException {
+        create(BucketSettings.DEFAULTS, action, "hr/*");
+        mirror(embedded, copies);
+        try (KeplerNode successor = KeplerNode.start(
+                KeplerOptions.inMemory("b", InMemoryNetwork.create()).build())) {
+            Bucket again = successor.cluster().createBucket(name);
+            again.put("own", new byte[1]);
+            MirrorCopy copy = new SiteCopy(successor.cluster(), name, new KeplerSite(embedded, copies), link);
+
+            if (isRefused) {
+                assertThatThrownBy(() -> copy.restore(RestoreOptions.defaults(), finding -> {}))
+                        .isInstanceOf(PreconditionFailedException.class)
+                        .hasMessageContaining("Deny");
+                assertThat(again.exists("hr/pay")).isFalse();
+                String policy = embedded.bucketInfo(name).settings().notes().get(S3Notes.POLICY);
+                successor
+                        .cluster()
+                        .changeBucket(
+                                name,
+                                now -> now.withNote(
+                                        S3Notes.POLICY, Policy.denialsOf(policy).orElseThrow()));
+            }
+
+            assertThat(copy.restore(RestoreOptions.defaults(), finding -> {})).matches(MirrorCopy.Report::isClean);
+            assertThat(again.exists("hr/pay")).isTrue();
+        }
     }
 
     @Test
