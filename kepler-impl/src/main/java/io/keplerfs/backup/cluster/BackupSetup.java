@@ -22,6 +22,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.UUID;
+import java.util.function.BooleanSupplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -67,6 +68,9 @@ public final class BackupSetup {
 
         /** Whether new owners are about to share the files, or this node is the founder that they still depend on. */
         boolean isClusterForming();
+
+        /** Tells the members that earlier requests may have run in the lost cluster. The result tells whether enough of them know it. */
+        BooleanSupplier announceRestore();
 
         /** The other clusters with files that discovery remembers. */
         List<UUID> formerClusters();

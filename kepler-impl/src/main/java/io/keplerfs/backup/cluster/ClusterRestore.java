@@ -25,6 +25,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -35,6 +36,7 @@ import org.slf4j.LoggerFactory;
  */
 final class ClusterRestore {
     private static final Duration STORE_EVERY = Duration.ofSeconds(2);
+    private static final Duration LOOK_EVERY = Duration.ofMillis(50);
     private static final Duration LOG_EVERY = Duration.ofSeconds(10);
 
     private static final Logger log = LoggerFactory.getLogger(ClusterRestore.class);
@@ -72,6 +74,7 @@ final class ClusterRestore {
         if (found.adopted().isPresent()) {
             adopt(found.adopted().get());
         }
+        forgetEarlierRequests();
         store(record);
         List<IncompleteRestoreException> incomplete = new ArrayList<>();
         for (String bucket : record.left()) {
@@ -96,6 +99,14 @@ final class ClusterRestore {
         if (!incomplete.isEmpty()) {
             store(record.withProblem(IncompleteRestoreException.describe(incomplete, plan.restoreWithout())));
             throw new OperatorNeededException("the restore has not ended: " + record.problem());
+        }
+    }
+
+    /** A backup has no ledgers, so the retry of a write that it contains would count as new. */
+    private void forgetEarlierRequests() throws IOException {
+        for (BooleanSupplier isKnown = host.announceRestore(); !isKnown.getAsBoolean(); ) {
+            requireLease();
+            clock.pauseCall(LOOK_EVERY);
         }
     }
 

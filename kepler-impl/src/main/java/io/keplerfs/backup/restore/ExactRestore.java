@@ -80,6 +80,7 @@ final class ExactRestore {
     private final RestoreDestination destination;
     private final SiteCopy.Terms terms;
     private final Instant unchangedIfBefore;
+    private final UnfinishedMoves moves;
     private final Semaphore freeBytes = new Semaphore(BUDGET_BYTES);
 
     private volatile BucketSettings settings;
@@ -118,6 +119,7 @@ final class ExactRestore {
         this.isEmpty = isEmpty;
         this.unchangedIfBefore =
                 Times.min(beganAt, proof.completeAt().orElse(beganAt)).minus(CLOCKS_DIFFER);
+        this.moves = new UnfinishedMoves(unchangedIfBefore);
     }
 
     void run() throws IOException {
@@ -138,6 +140,8 @@ final class ExactRestore {
                         : restoreCurrent(key, new Site.Opened(copy, site.open(copy))));
         walk.awaitIdle();
         hideGivenUp();
+        moves.complete(bucket, walk, this::noteUnindexed);
+        walk.awaitIdle();
     }
 
     /** A listing may pass over an object that is there. A list that has failed before its key was known is reported already. */
@@ -366,6 +370,7 @@ final class ExactRestore {
             return found(key, Outcome.MISSING, "the target no longer has the list of its older versions");
         }
 
+        moves.see(key, stamp, copy.content().description().notes());
         Optional<FileVersion> present = state.find(stamp.id());
         boolean stays = present.isPresent() || hasLaterFile(state, stamp);
         if (!stays) {

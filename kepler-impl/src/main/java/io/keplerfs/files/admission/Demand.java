@@ -71,6 +71,8 @@ public record Demand(
     public enum Saves {
         /** The file that the demand names. That holds for each demand with a bucket, unless it says otherwise. */
         FILE,
+        /** As {@link #FILE}, unless the mirror is paused or has stopped. Such a mirror may go on only once the file is back. */
+        RESTORED_FILE,
         /** The buckets with their settings, and the access keys. */
         CATALOG,
         NOTHING
@@ -120,16 +122,15 @@ public record Demand(
         return new Demand(kind, name, bucket, key, timeout, retried, isOffer, isLocal, other);
     }
 
-    /**
-     * Exempts two kinds of puts from the backup. The token of a lease keeps up with the time, so a restore issues none twice. The file of a
-     * restore is in a backup already, and a mirror that has stopped goes on only once that file is back.
-     */
+    /** Says what a put saves. The token of a lease keeps up with the time, so a restore issues none twice, and needs no copy of it. */
     public Demand ofFileWith(PutOptions options) {
-        boolean isExempt = options.metadata().keySet().containsAll(OF_A_LEASE)
-                || options.version()
-                        .filter(id -> StateDate.isOfRestored(bucket, key, id))
-                        .isPresent();
-        return isExempt ? saving(Saves.NOTHING) : this;
+        if (options.metadata().keySet().containsAll(OF_A_LEASE)) {
+            return saving(Saves.NOTHING);
+        }
+        boolean isRestored = options.version()
+                .filter(id -> StateDate.isOfRestored(bucket, key, id))
+                .isPresent();
+        return isRestored ? saving(Saves.RESTORED_FILE) : this;
     }
 
     public Demand asOffer() {

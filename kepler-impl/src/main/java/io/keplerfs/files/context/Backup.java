@@ -16,8 +16,11 @@ public interface Backup {
     /** Whether the backup is meant to have the files of this bucket. */
     boolean covers(String bucket);
 
-    /** Completes when the backup takes changes of this bucket. Calls that have to wait keep their order. */
-    CompletableFuture<?> admit(String bucket, CallContext call);
+    /**
+     * Completes with true when the backup takes changes of this bucket. Calls that have to wait keep their order. It completes with false
+     * if the call writes a {@linkplain io.keplerfs.files.admission.Demand.Saves#RESTORED_FILE restored file} that need not be saved.
+     */
+    CompletableFuture<Boolean> admit(String bucket, CallContext call);
 
     /** Completes when the backup has the present state of this key, or a later one. The call gets more time while bytes move. */
     CompletableFuture<?> saveFile(String bucket, String key, CallContext call);

@@ -55,6 +55,11 @@ public final class CallContext implements Patience {
         return write;
     }
 
+    /** Whether the call is a put of {@code kepler mirror restore}. */
+    public boolean writesRestoredFile() {
+        return demand.saves() == Demand.Saves.RESTORED_FILE;
+    }
+
     /** Whether the call ends only when a backup has its changes. */
     public boolean awaitsBackup() {
         return saved.isPresent();

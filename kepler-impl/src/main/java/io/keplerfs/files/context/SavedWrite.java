@@ -38,9 +38,12 @@ final class SavedWrite {
     <T> CompletableFuture<T> run(AsyncCalls.Stages<T> work) {
         Demand demand = call.demand;
         CompletableFuture<?> admitted = completedFuture(true);
-        if (demand.saves() == Demand.Saves.FILE && backup.covers(demand.bucket())) {
-            add(demand.bucket(), demand.key());
-            admitted = refusing(backup.admit(demand.bucket(), call));
+        if (demand.saves() != Demand.Saves.CATALOG && backup.covers(demand.bucket())) {
+            admitted = refusing(backup.admit(demand.bucket(), call).thenAccept(isToSave -> {
+                if (isToSave) {
+                    add(demand.bucket(), demand.key());
+                }
+            }));
         }
         return admitted.thenCompose(open -> Futures.start(() -> work.start(call))
                 .exceptionallyCompose(this::afterFailure)

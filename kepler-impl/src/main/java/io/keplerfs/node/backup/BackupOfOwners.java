@@ -30,8 +30,8 @@ record BackupOfOwners(Views views, Optional<Backup> own) implements Backup {
     }
 
     @Override
-    public CompletableFuture<?> admit(String bucket, CallContext call) {
-        return ifNeeded(backup -> backup.admit(bucket, call));
+    public CompletableFuture<Boolean> admit(String bucket, CallContext call) {
+        return ifNeeded(backup -> backup.admit(bucket, call)).thenApply(isToSave -> !Boolean.FALSE.equals(isToSave));
     }
 
     @Override

@@ -78,7 +78,7 @@ final class BackupWait implements Backup {
     }
 
     @Override
-    public CompletableFuture<?> admit(String bucket, CallContext call) {
+    public CompletableFuture<Boolean> admit(String bucket, CallContext call) {
         Waiter waiter = new Waiter(call, new CompletableFuture<>());
         synchronized (this) {
             Queue queue = queues.get(bucket);
@@ -101,11 +101,12 @@ final class BackupWait implements Backup {
     private void askForAdmission(String bucket) {
         loop.when(
                 ask(sender.probeOf(bucket)),
-                (reply, failure) ->
-                        release(bucket, reply != null ? reply : new Reply(Status.STOPPED, messageOf(failure))));
+                (reply, failure) -> release(
+                        bucket, reply != null ? reply : new Reply(Status.STOPPED, messageOf(failure)), reply != null));
     }
 
-    private void release(String bucket, Reply reply) {
+    /** @param isOfMirror false if the question has failed */
+    private void release(String bucket, Reply reply, boolean isOfMirror) {
         Queue queue;
         List<Waiter> waiters;
         synchronized (this) {
@@ -117,6 +118,8 @@ final class BackupWait implements Backup {
         for (Waiter waiter : waiters) {
             if (reply.status() == Status.DONE) {
                 waiter.turn.complete(true);
+            } else if (reply.status() == Status.STOPPED && isOfMirror && waiter.call.writesRestoredFile()) {
+                waiter.turn.complete(false);
             } else if (reply.status() == Status.STOPPED || mustEnd(waiter.call) || waiter.call.isNodeClosing()) {
                 waiter.turn.completeExceptionally(refusal(bucket, reply.reason()));
             }
@@ -127,7 +130,7 @@ final class BackupWait implements Backup {
             if (queue.waiters.isEmpty()) {
                 queues.remove(bucket);
             } else if (reply.status() == Status.DONE) {
-                loop.execute(() -> release(bucket, reply));
+                loop.execute(() -> release(bucket, reply, isOfMirror));
             } else {
                 loop.schedule(RETRY_AFTER, () -> askForAdmission(bucket));
             }

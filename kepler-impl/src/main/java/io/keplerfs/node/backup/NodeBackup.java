@@ -18,6 +18,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.BooleanSupplier;
 import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -223,6 +224,11 @@ public final class NodeBackup {
                             @Override
                             public boolean isClusterForming() {
                                 return turn.isClusterForming();
+                            }
+
+                            @Override
+                            public BooleanSupplier announceRestore() {
+                                return turn.views().announceRestore();
                             }
 
                             @Override

@@ -23,11 +23,14 @@ import io.keplerfs.backup.site.VersionList;
 import io.keplerfs.backup.site.VersionStamp;
 import io.keplerfs.cluster.view.View;
 import io.keplerfs.follow.feed.SystemBucket;
+import io.keplerfs.restore.StateDate;
 import io.keplerfs.sim.platform.PlatformPlan.Step;
 import io.keplerfs.sim.whole.SimFollowers;
 import io.keplerfs.sim.whole.World;
 import io.keplerfs.text.S3Notes;
+import io.keplerfs.values.VersionId;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -37,6 +40,7 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -116,6 +120,93 @@ class BackupGapsTest {
 
             byte[] restored = scenes.ask(cluster -> cluster.bucket(World.BUCKET).get("replaced"));
             assertThat(restored).hasSize(1);
+        });
+    }
+
+    @Test
+    void aRetryFromBeforeARestoreDoesNotRunAgain() {
+        play(withBackup(false), run -> {
+            CatalogScenes scenes = new CatalogScenes(run);
+            done(run, bucket -> bucket.putAsync("state", new byte[1]));
+            VersionId first = scenes.ask(cluster ->
+                    cluster.bucket(World.BUCKET).find("state").orElseThrow().version());
+            done(run, bucket -> bucket.putAsync("state", new byte[2]));
+            loseAll(run);
+            new BackupScenes(run).replaceCluster(3);
+
+            PutOptions retry = PutOptions.defaults().retryOf(first);
+            for (int deploy = 0; deploy < 2; deploy++) {
+                for (Instance instance : run.platform.wanted()) {
+                    assertThat(failureOf(run, instance, bucket -> bucket.putAsync("state", new byte[1], retry)))
+                            .containsInstanceOf(IndeterminateException.class);
+                }
+                new Pipeline(run, Step.of(Scene.START_FIRST, 1)).play();
+            }
+
+            byte[] state = scenes.ask(cluster -> cluster.bucket(World.BUCKET).get("state"));
+            assertThat(state).hasSize(2);
+        });
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void aFileThatAnOperatorRestoresWaitsForTheBackupUnlessItsMirrorIsPaused(boolean isPaused) {
+        play(withBackup(false), run -> {
+            CatalogScenes scenes = new CatalogScenes(run);
+            VersionId recent = scenes.ask(cluster ->
+                    cluster.bucket(World.BUCKET).put("recent", new byte[1]).version());
+            PutOptions restored = PutOptions.defaults()
+                    .withVersion(StateDate.idOfRestored(
+                            World.BUCKET,
+                            "undone",
+                            Instant.EPOCH,
+                            recent.notBeforeMillis().orElseThrow(),
+                            true));
+            if (isPaused) {
+                scenes.ask(cluster -> cluster.admin().mirrors().pause(World.BUCKET, "offsite"));
+                run.world.pass(Duration.ofSeconds(5));
+            }
+
+            done(
+                    run,
+                    bucket -> bucket.putAsync("undone", new byte[1], restored)
+                            .thenRun(() -> run.offsite().isDown = true));
+
+            assertThat(hasCopy(run, "undone")).isEqualTo(!isPaused);
+            run.offsite().isDown = false;
+            scenes.ask(cluster -> cluster.admin().mirrors().resume(World.BUCKET, "offsite"));
+        });
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void aRestoreCompletesAMoveWhoseTargetHasReachedTheBackup(boolean hasClaimOfSource) {
+        play(withBackup(false), run -> {
+            done(run, bucket -> bucket.putAsync("new-a", new byte[1]));
+            done(run, bucket -> bucket.putAsync("new-b", new byte[2]));
+            done(run, bucket -> SavedWritesTest.move(bucket, "new-b", "done-b"));
+            done(run, bucket -> bucket.putAsync("new-b", new byte[3]));
+            run.offsite().stalled.add(hasClaimOfSource ? "done-a" : "new-a");
+            assertThat(failureOf(run, any(run), bucket -> SavedWritesTest.move(bucket, "new-a", "done-a")))
+                    .isPresent();
+            loseAll(run);
+            run.offsite().stalled.clear();
+            if (hasClaimOfSource) {
+                run.offsite().applyLateWrites();
+            }
+            assertThat(List.of("new-a", "done-a")).allMatch(key -> hasCopy(run, key));
+
+            new BackupScenes(run).replaceCluster(3);
+
+            List<String> keys = new CatalogScenes(run)
+                    .ask(cluster -> Stream.of("new-a", "new-b", "done-a", "done-b")
+                            .filter(key -> cluster.bucket(World.BUCKET).stream(key)
+                                    .findAny()
+                                    .isPresent())
+                            .toList());
+            assertThat(keys).containsExactly("new-b", "done-a", "done-b");
+            run.world.pass(Duration.ofSeconds(10));
+            assertThat(hasCopy(run, "new-a")).isFalse();
         });
     }
 

@@ -81,7 +81,7 @@ class SavedWritesTest {
         return run.offsite().ask(target -> target.bucket(World.BUCKET).find(key));
     }
 
-    private static CompletableFuture<?> move(Bucket bucket, String from, String to) {
+    static CompletableFuture<?> move(Bucket bucket, String from, String to) {
         return ((InnerBucket) bucket).changePathAsync(from, new PathChange.Move(to, false), HASTY);
     }
 

@@ -23,6 +23,8 @@ import java.util.function.Supplier;
  * yet. So a node that has moved tells that time to the members, until a majority of the owners of every partition has stored it. They pass
  * it on in their promises, and to each new owner that copies their registers. Thread-safe.
  *
+ * <p>A restore of the whole cluster counts as a merge, because it brings the files of another cluster without their ledgers.
+ *
  * <p>A member in a later stage may have handed its registers over already. So it counts only once the announcing node knows that stage.
  *
  * <pre>
@@ -88,6 +90,11 @@ public final class MergeHorizon {
 
     public boolean isAnnouncing() {
         return announcedMillis < begunMillis;
+    }
+
+    /** Whether enough members have stored this time, or a later one that this node has announced. */
+    public boolean hasAnnounced(long mergedMillis) {
+        return announcedMillis >= mergedMillis;
     }
 
     /** Does nothing if this run has begun to announce that time already. Call it on the loop. */

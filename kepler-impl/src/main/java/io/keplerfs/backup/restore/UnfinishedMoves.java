@@ -1,0 +1,73 @@
+package io.keplerfs.backup.restore;
+
+import io.keplerfs.Bucket;
+import io.keplerfs.DeleteOptions;
+import io.keplerfs.FileInfo;
+import io.keplerfs.Notes;
+import io.keplerfs.backup.site.VersionStamp;
+import io.keplerfs.inner.MoveClaim;
+import io.keplerfs.values.VersionId;
+import java.io.IOException;
+import java.time.Instant;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.function.Consumer;
+
+/**
+ * Completes the moves that the end of a cluster has interrupted between their copy and their delete. Restored files have no claims, so
+ * nobody else would. It needs the original version ids. Thread-safe.
+ */
+final class UnfinishedMoves {
+    private record Move(String sourceKey, VersionId source, String targetKey) {}
+
+    private final Instant recentAfter;
+
+    /** By the id of the copy. */
+    private final Map<String, Move> moves = new ConcurrentSkipListMap<>();
+
+    /** @param recentAfter the backup has the claim or the delete of each source whose move began before this time */
+    UnfinishedMoves(Instant recentAfter) {
+        this.recentAfter = recentAfter;
+    }
+
+    /** Looks at the notes of a current copy. A wrapper of the bucket may have put a prefix before the keys that its claim names. */
+    void see(String key, VersionStamp stamp, Notes notes) {
+        MoveClaim.in(notes).filter(MoveClaim::isOpen).ifPresent(claim -> {
+            boolean isSource = claim.source().equals(stamp.id());
+            String named = isSource ? claim.sourceKey() : claim.targetKey();
+            if (key.endsWith(named) && (isSource || isRecentCopy(claim, stamp))) {
+                String prefix = key.substring(0, key.length() - named.length());
+                moves.put(
+                        claim.id().toString(),
+                        new Move(prefix + claim.sourceKey(), claim.source(), prefix + claim.targetKey()));
+            }
+        });
+    }
+
+    /** A copy keeps its claim for good. In a bucket with versions, a user may have brought the source back after the move. */
+    private boolean isRecentCopy(MoveClaim claim, VersionStamp stamp) {
+        return claim.id().equals(stamp.id())
+                && !stamp.versioned()
+                && stamp.id().notBeforeMillis().orElse(0) > recentAfter.toEpochMilli();
+    }
+
+    /** Call it when all files are restored. The listener gets the key of each source that it deletes. */
+    void complete(Bucket bucket, FileWalk walk, Consumer<String> deleted) {
+        moves.forEach((copy, move) -> walk.submit(
+                move.sourceKey,
+                () -> {
+                    String source = move.source.toString();
+                    if (has(bucket, move.sourceKey, source) && has(bucket, move.targetKey, copy)) {
+                        deleted.accept(move.sourceKey);
+                        bucket.delete(move.sourceKey, DeleteOptions.ifMatch(source));
+                    }
+                    return Optional.empty();
+                },
+                false));
+    }
+
+    private static boolean has(Bucket bucket, String key, String etag) throws IOException {
+        return bucket.find(key).map(FileInfo::etag).equals(Optional.of(etag));
+    }
+}
