@@ -371,10 +371,12 @@ final class ViewNode implements SimHost {
 
         @Override
         public void serve(MessageKind kind, Server server) {
+            // A last page of this stage, with no rows and no stamps.
             WireWriter nothing = new WireWriter()
-                    .u8(0)
+                    .bool(false)
                     .list(List.<NodeId>of(), WireWriter::node)
-                    .bool(false);
+                    .bool(false)
+                    .list(List.<Long>of(), WireWriter::int64);
             rpc.serve(kind, (from, head, body, responder) -> responder.respond(Message.of(nothing.toBuffer())));
         }
 
