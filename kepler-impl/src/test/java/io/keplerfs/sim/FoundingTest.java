@@ -9,7 +9,6 @@ import io.keplerfs.cluster.view.ViewMember;
 import io.keplerfs.cluster.view.Views;
 import io.keplerfs.cluster.view.release.Release;
 import io.keplerfs.sim.SimNetwork.Weather;
-import io.keplerfs.sim.recorded.RecordedSeeds;
 import io.keplerfs.sim.whole.OldFormats;
 import io.keplerfs.spi.ClusterCard;
 import io.keplerfs.spi.MemberInfo;
@@ -25,6 +24,7 @@ import java.util.UUID;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.stream.IntStream;
 import java.util.stream.LongStream;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -104,17 +104,40 @@ class FoundingTest {
         });
     }
 
+    /** Two votes elect a founder. Node 3 votes for node 2, and then hears of node 1. Those two never meet. */
+    private static List<String> foundersWithOneVoterBetweenThem() {
+        SimLoop loop = new SimLoop(1);
+        SimNetwork network = new SimNetwork(loop, Weather.FINE);
+        ClusterFounding.Rules rules = rules("all:1", 2, seed(1), seed(2), seed(3));
+        Founder one = new Founder(loop, network, 1, rules);
+        Founder two = new Founder(loop, network, 2, rules);
+        Founder voter = new Founder(loop, network, 3, rules);
+
+        for (Founder candidate : List.of(two, one)) {
+            loop.runUntil(() -> candidate.founding.card().founder().isPresent(), Duration.ofSeconds(1));
+            voter.founding.met(candidate.info, candidate.founding.card());
+            loop.runUntil(() -> false, Duration.ofMillis(600));
+            candidate.founding.met(voter.info, voter.founding.card());
+        }
+        loop.runUntil(() -> false, Duration.ofSeconds(5));
+
+        return Stream.of(one, two, voter)
+                .filter(node -> node.views.ownership().isPresent())
+                .map(node -> node.info.label())
+                .toList();
+    }
+
     @Test
-    @Tag("recorded")
+    void aNodeKeepsItsVoteWhenItHearsOfABetterFounder() {
+        assertThat(foundersWithOneVoterBetweenThem()).containsExactly("n2");
+    }
+
+    @Test
     void aSecondClusterIsFoundedIfVotesAreTakenBack() {
-        String bug = "TAKES_VOTES_BACK";
-        RecordedSeeds seeds = RecordedSeeds.of(getClass(), bug);
-        Patch.named(bug)
-                .plant()
-                .run(() -> seeds.hunt(SEEDS, seed -> {
-                    int clusters = new FoundingSchedule(seed).run().size();
-                    return clusters > 1 ? List.of(clusters + " clusters") : List.of();
-                }));
+        List<String> founders =
+                Patch.named("TAKES_VOTES_BACK").plant().call(FoundingTest::foundersWithOneVoterBetweenThem);
+
+        assertThat(founders).containsExactly("n1", "n2");
     }
 
     @Test
