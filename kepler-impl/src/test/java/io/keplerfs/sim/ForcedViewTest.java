@@ -1,21 +1,28 @@
 package io.keplerfs.sim;
 
+import static io.keplerfs.sim.ViewScript.id;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.keplerfs.cluster.register.value.ChangeResult;
+import io.keplerfs.cluster.rpc.MessageKind;
 import io.keplerfs.cluster.view.View;
 import io.keplerfs.cluster.view.ViewAdmin;
+import io.keplerfs.sim.SimNetwork.Courier;
 import io.keplerfs.sim.SimNetwork.Weather;
 import io.keplerfs.sim.recorded.RecordedSeeds;
 import io.keplerfs.spi.RegisterKey;
+import io.keplerfs.values.NodeId;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Comparator;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Random;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
@@ -30,7 +37,6 @@ import org.junit.jupiter.api.Test;
 @Tag("long")
 class ForcedViewTest {
     private static final int SEEDS = 6;
-    private static final int SEEDS_TO_FIND_A_RARE_BUG = 3_000;
     private static final int SIZE = 5;
     private static final int SURVIVORS = 3;
     private static final int SHARDS = 8;
@@ -48,24 +54,42 @@ class ForcedViewTest {
     }
 
     @Test
-    @Tag("recorded")
     void lostFetchesOfValuesDoNotHoldUpTheMove() {
-        String bug = "LOST_FETCH_WAITS_LONG";
-        RecordedSeeds seeds = RecordedSeeds.of(getClass(), bug);
-        PatchedCode planted = Patch.named(bug).plant();
-        seeds.hunt(SEEDS_TO_FIND_A_RARE_BUG, seed -> {
-            assertThat(new Story(seed).wrongAnswers()).isEmpty();
-            try {
-                return planted.call(() -> new Story(seed).wrongAnswers());
-            } catch (AssertionError unsettled) {
-                return List.of(unsettled.toString());
-            }
-        });
+        assertThat(moveAfterLostFetches()).isLessThan(Duration.ofSeconds(15));
+    }
+
+    @Test
+    void withALongTimeoutTheyDo() {
+        Duration move = Patch.named("LOST_FETCH_WAITS_LONG").plant().call(ForcedViewTest::moveAfterLostFetches);
+
+        assertThat(move).isGreaterThanOrEqualTo(Duration.ofSeconds(30));
+    }
+
+    /** Only one survivor has the value, and the first fetch of each other one is lost. Returns the virtual time until the view settles. */
+    private static Duration moveAfterLostFetches() {
+        ViewScript script = new ViewScript(SIZE, NEVER).form(ALL);
+        RegisterKey key = ViewScript.keyOwnedBy(Set.of(id(0), id(1), id(2)), SIZE);
+        script.node(2).crash();
+        assertThat(script.put(0, key, "kept")).isInstanceOf(ChangeResult.Done.class);
+        script.node(1).crash();
+        script.run(QUIET);
+        Set<NodeId> fetchers = new HashSet<>();
+        script.network()
+                .courier((from, to, kind) -> kind == MessageKind.SYNC_VALUES && fetchers.add(from) ? Courier.LOST : 0);
+
+        long began = script.loop().nowNanos();
+        script.get(Objects.requireNonNull(script.node(0).viewAdmin()).force(List.of(id(0), id(3), id(4))));
+        script.awaitSettled(0, 3, 4);
+        Duration move = Duration.ofNanos(script.loop().nowNanos() - began);
+
+        assertThat(fetchers).containsExactlyInAnyOrder(id(3), id(4));
+        assertThat(script.read(4, key)).isEqualTo("kept");
+        return move;
     }
 
     @Test
     @Tag("recorded")
-    void withoutTheBridgeItIsNot() {
+    void withoutTheBridgeAForcedViewLosesData() {
         String bug = "FORCES_WITHOUT_BRIDGE";
         RecordedSeeds seeds = RecordedSeeds.of(getClass(), bug);
         Patch.named(bug).plant().run(() -> seeds.hunt(SEEDS * 8L, seed -> new Story(seed).wrongAnswers()));
