@@ -1,18 +1,22 @@
 package io.keplerfs.sim.uploads;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.keplerfs.sim.Patch;
 import io.keplerfs.sim.PatchedCode;
 import io.keplerfs.sim.Seeds;
+import java.io.Serializable;
 import java.util.List;
+import java.util.function.Consumer;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.parallel.Isolated;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Proves that the model of uploads finds a broken sweep. Each bug shows within a few seeds, so none is recorded. */
+/** Proves that the model of uploads finds a broken sweep. No seed is recorded, because a bug shows within a few or has a story. */
 @Tag("long")
 @Tag("busy")
 @Isolated
@@ -35,11 +39,8 @@ class PlantedSweepBugsTest {
         "erasure-takes-later-uploads, must not be touched|is gone for good|although the ledger of",
         "erasure-compares-dates, counts as complete|must not be touched|is gone for good|although the ledger of",
         "erasure-ignores-doubt, is gone for good",
-        "erasure-trusts-another-query, must not be touched|is gone for good",
         "erasure-deletes-on-one-reading, is gone for good",
         "erasure-needs-the-slash, counts as complete",
-        "erasure-leaves-variants, variants outlive",
-        "variant-is-stored-without-its-reservation, variants outlive",
         "variant-is-stored-without-a-second-look, variants outlive",
         "variant-of-any-version-is-served, is of another version",
         "sweep-leaves-variants, unused files stay",
@@ -63,6 +64,50 @@ class PlantedSweepBugsTest {
             assertThat(UploadsSimulation.run(seed).violations)
                     .as("without the bug")
                     .isEmpty();
+        }
+    }
+
+    @Test
+    void aStoryFindsTheErasureByAnotherQuery() {
+        assertFound(
+                "erasure-trusts-another-query",
+                "files after the rollback",
+                SweepStoriesTest::anOrderWaitsWhileTheQueryLacksOneOfItsTables);
+    }
+
+    @Test
+    void aStoryFindsTheVariantsThatAnErasureLeaves() {
+        assertFound(
+                "erasure-leaves-variants",
+                "variants after the erasure",
+                SweepStoriesTest::anErasureTakesTheVariantsBeforeItEnds);
+    }
+
+    @Test
+    void aStoryFindsTheVariantWithoutAReservation() {
+        assertFound(
+                "variant-is-stored-without-its-reservation",
+                "variants after the erasure",
+                SweepStoriesTest::aMakerThatStallsDuringAnErasureStoresNoVariant);
+    }
+
+    private interface SweepStory extends Consumer<SweepStoriesTest>, Serializable {}
+
+    private static void assertFound(String bug, String symptom, SweepStory story) {
+        PatchedCode planted = Patch.named(bug).plant().inPlace();
+
+        assertThatThrownBy(() -> planted.run(() -> tell(story)))
+                .isInstanceOf(AssertionError.class)
+                .hasMessageContaining(symptom);
+    }
+
+    private static void tell(SweepStory story) {
+        SweepStoriesTest stories = new SweepStoriesTest();
+        try {
+            stories.startNode();
+            story.accept(stories);
+        } finally {
+            stories.endThreads();
         }
     }
 

@@ -23,6 +23,7 @@ import io.keplerfs.PutOptions;
 import io.keplerfs.UnavailableException;
 import io.keplerfs.inner.SweptPath;
 import io.keplerfs.inner.UploadPath;
+import io.keplerfs.inner.Variants;
 import io.keplerfs.jdbc.SweepReport;
 import io.keplerfs.jdbc.UploadSweeper;
 import io.keplerfs.jdbc.VirtualSweeper;
@@ -989,6 +990,76 @@ class SweepStoriesTest {
         assertThat(secondPass().openErasures()).isZero();
         assertThat(in(files)).containsExactly("5/photo", "other");
         assertThat(in(trash)).isEmpty();
+    }
+
+    /** The release that has ordered the erasure is rolled back, and the query of the former one lacks the invoices. */
+    @Test
+    void anOrderWaitsWhileTheQueryLacksOneOfItsTables() {
+        VirtualSweeper former = sweeper;
+        query += " UNION ALL SELECT file_key FROM invoice";
+        sweeper = newSweeper(PATH);
+        oldRows("4/invoice", "4/photo");
+        end(call(() -> sweeper.orderErasure("documents/4/")), /* isCommit= */ true);
+        name("other");
+
+        call(former::sweep);
+        world.pass(AFTER.plusSeconds(1));
+        SweepReport report = call(former::sweep);
+
+        assertThat(in(files)).as("files after the rollback").containsExactly("4/invoice", "4/photo", "other");
+        assertThat(report.unconfirmedErasures()).containsExactly("documents/4/");
+        name("other", "4/invoice");
+        call(sweeper::sweep);
+        assertThat(secondPass().erasedKeys()).containsExactly("documents/4/photo");
+        assertThat(in(files)).containsExactly("4/invoice", "other");
+    }
+
+    private boolean storeVariant(String name) throws KeplerException {
+        FileInfo original = files.find("documents/" + name).orElseThrow();
+        new Variants(cluster, files.name()).store(original, "small", new byte[1], PutOptions.defaults());
+        return true;
+    }
+
+    private List<String> originalsOfVariants() {
+        return call(() -> trash.stream(Variants.FOLDER)
+                .map(entry -> entry.notes().pairs().get("original"))
+                .toList());
+    }
+
+    @Test
+    void anErasureTakesTheVariantsBeforeItEnds() {
+        oldRows("4/photo");
+        call(() -> storeVariant("4/photo"));
+        call(() -> storeVariant("other"));
+        name("other");
+
+        call(() -> sweeper.erase("documents/4/"));
+
+        assertThat(secondPass().openErasures()).isZero();
+        assertThat(originalsOfVariants()).as("variants after the erasure").containsExactly("documents/other");
+    }
+
+    /** The first put of the maker is its reservation. It then finds the original current, and stalls before the second put. */
+    @Test
+    void aMakerThatStallsDuringAnErasureStoresNoVariant() {
+        oldRows("4/photo");
+        name("other");
+        CompletableFuture<Boolean> wakesUp = new CompletableFuture<>();
+        SimThreads.Work<?> stall = () -> {
+            world.threads.await(wakesUp);
+            return true;
+        };
+        before.put("putAsync", () -> before.put("putAsync", stall));
+        CompletableFuture<Boolean> maker = world.threads.start(world.outside(), () -> storeVariant("4/photo"));
+        world.require(before::isEmpty, ofSeconds(1), "the maker has no second put");
+
+        call(() -> sweeper.erase("documents/4/"));
+        assertThat(secondPass().openErasures()).isZero();
+        assertThat(maker).isNotDone();
+        wakesUp.complete(true);
+
+        assertThat(world.failureOf(maker)).isEmpty();
+        assertThat(originalsOfVariants()).as("variants after the erasure").isEmpty();
     }
 
     @Test
