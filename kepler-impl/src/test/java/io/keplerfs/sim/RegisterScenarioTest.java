@@ -10,6 +10,7 @@ import io.keplerfs.cluster.register.value.BallotWindow;
 import io.keplerfs.cluster.register.value.ChangeFunction;
 import io.keplerfs.cluster.register.value.ChangeResult;
 import io.keplerfs.cluster.register.value.WriteFateResult;
+import io.keplerfs.cluster.register.value.WriteRequest;
 import io.keplerfs.cluster.rpc.MessageKind;
 import io.keplerfs.sim.PlantedBugs.TransferBug;
 import io.keplerfs.sim.SimNetwork.Courier;
@@ -165,6 +166,38 @@ class RegisterScenarioTest {
         return cluster.read(4).id();
     }
 
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void aDuplicateChangesNothingAfterTheRowsHaveDroppedItsWrite(boolean unconditional) {
+        assertThat(currentAfterADuplicateOfADroppedWrite(unconditional)).isEqualTo(version(100));
+    }
+
+    @Tag("long")
+    @Test
+    void aDuplicateHappensAgainIfTheOwnersForgetWhatTheirRowsDrop() {
+        PatchedCode forgetful = Patch.named("OLDER_WRITES_ARE_FORGOTTEN").plant();
+
+        assertThat(forgetful.call(() -> currentAfterADuplicateOfADroppedWrite(true)))
+                .isEqualTo(version(1));
+        assertThat(forgetful.call(() -> currentAfterADuplicateOfADroppedWrite(false)))
+                .isEqualTo(version(1));
+    }
+
+    /** More puts follow the write than a row remembers. Its duplicate is still so young that it passes for a first attempt. */
+    private static VersionId currentAfterADuplicateOfADroppedWrite(boolean unconditional) {
+        ChangeFunction change =
+                unconditional ? ChangeFunction.overwriteWith(new byte[] {1}) : current -> SimCluster.written(1);
+        SimCluster cluster = SimCluster.atLevelSix();
+        assertThat(cluster.await(cluster.at(4).change(KEY, version(1), false, change, false, TIMEOUT)))
+                .isInstanceOf(ChangeResult.Done.class);
+        for (int later = 2; later <= 100; later++) {
+            cluster.put(4, later);
+        }
+        assertThat(Duration.ofNanos(cluster.loop.nowNanos())).isLessThan(WriteRequest.NEW);
+        cluster.await(cluster.at(5).change(KEY, version(1), false, change, false, TIMEOUT));
+        return cluster.read(4).id();
+    }
+
     /** Owner 1 has missed the repetition and the put. Owner 3 is silent, so an accept that was sent to it stays in doubt. */
     @Test
     void aLateFirstAttemptThroughAnOwnerThatIsBehindChangesNothing() {
@@ -215,6 +248,28 @@ class RegisterScenarioTest {
         ChangeResult fast = cluster.swap(4, 1, 3);
         ChangeResult late = cluster.await(slow);
         return fast instanceof ChangeResult.Done && late instanceof ChangeResult.Done;
+    }
+
+    @Test
+    void aConditionThatFailsOnlyAgainstACachedValueHolds() {
+        assertThat(swapAfterAWriteOfAnotherNode()).isInstanceOf(ChangeResult.Done.class);
+    }
+
+    @Tag("long")
+    @Test
+    void aTrueConditionIsRefusedIfTheCachedValueDecides() {
+        Patch.named("REFUSE_FROM_CARRIED")
+                .plant()
+                .run(() -> assertThat(swapAfterAWriteOfAnotherNode()).isInstanceOf(ChangeResult.Refused.class));
+    }
+
+    /** Node 5 has cached its own write with a promise. Its condition names the value with which node 4 has replaced that. */
+    private static ChangeResult swapAfterAWriteOfAnotherNode() {
+        SimCluster cluster = new SimCluster();
+        cluster.put(5, 1);
+        assertThat(cluster.swap(5, 1, 2)).isInstanceOf(ChangeResult.Done.class);
+        assertThat(cluster.swap(4, 2, 3)).isInstanceOf(ChangeResult.Done.class);
+        return cluster.swap(5, 3, 4);
     }
 
     @Test

@@ -219,6 +219,14 @@ class CopyStoriesTest {
     }
 
     @Test
+    void aPlantedBugLetsShortStartsHideARestore() {
+        PatchedCode patched = Patch.named("old-marks-are-dropped").plant().inPlace();
+
+        assertThat(patched.<String>call(() -> new CopyStoriesTest().readAfterBadStarts(0, 300)))
+                .isEqualTo(MISSING);
+    }
+
+    @Test
     void aMemberKeepsItsProofWhenAThirdOneTellsOfMuchLaterRuns() {
         b.crash();
         DiskContent snapshot = snapshotOf(a);
