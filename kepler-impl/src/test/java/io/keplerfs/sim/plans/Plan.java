@@ -8,6 +8,7 @@ import java.util.EnumSet;
 import java.util.List;
 import java.util.Set;
 import java.util.SplittableRandom;
+import java.util.function.Consumer;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -61,6 +62,9 @@ public final class Plan {
 
     /** Whether drained nodes run on until the faults have ended. No drawn plan has such a patient operator. */
     boolean wipesLate;
+
+    /** Runs when the script begins, for calls, faults and orders that must hit certain nodes. */
+    Consumer<Simulation> opening = run -> {};
 
     PlantedNodeBug bug = PlantedNodeBug.NONE;
 

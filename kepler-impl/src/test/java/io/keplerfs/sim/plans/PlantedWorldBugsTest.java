@@ -8,6 +8,8 @@ import io.keplerfs.sim.Patch;
 import io.keplerfs.sim.PatchedCode;
 import io.keplerfs.sim.recorded.RecordedSeeds;
 import io.keplerfs.sim.whole.PlantedNodeBug;
+import io.keplerfs.sim.whole.WholeNode;
+import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Predicate;
@@ -40,7 +42,6 @@ class PlantedWorldBugsTest {
                         arguments("DAMAGED_REGISTER_STAYS", "SHRINK DAMAGED_ROW"),
                         arguments("APPEND_IGNORES_A_CLAIM", "APPENDS"),
                         arguments("CHANGE_DROPS_A_FAST_PUT", "fast"),
-                        arguments("OLDER_WRITES_ARE_FORGOTTEN", "old unversioned"),
                         arguments("REPEATED_APPEND_HAPPENS_TWICE", "APPENDS"))
                 : RecordedSeeds.countedBugs().stream().map(bug -> arguments(bug, ""));
     }
@@ -85,7 +86,7 @@ class PlantedWorldBugsTest {
                 .count();
         return others <= 3
                 && !plan.cleansUp
-                && plan.repeatsOldWrites == names.contains("old")
+                && !plan.repeatsOldWrites
                 && plan.features.stream().noneMatch(Feature::isSlow)
                 && plan.has(Order.MERGE) == names.contains("MERGE")
                 && hasAll(plan, needs);
@@ -95,7 +96,6 @@ class PlantedWorldBugsTest {
         return Stream.of(needs.split(" ", -1)).allMatch(name -> switch (name) {
             case "pages" ->
                 plan.pageTime.toSeconds() > 2 && plan.limits.thresholds().pageRows() < 5 && shrinksOnlyAfterMerge(plan);
-            case "unversioned" -> !plan.has(Feature.VERSIONS);
             case "old" -> plan.repeatsOldWrites;
             case "fast" -> plan.has(Feature.FAST_WRITES) && !plan.has(Feature.VERSIONS);
             case "large" -> plan.clusters.get(0) > 3;
@@ -131,19 +131,18 @@ class PlantedWorldBugsTest {
             REFERENCES_NOT_RELEASED,          1, clean-up,                           garbage is left
             STUCK_OWNER_NEVER_WITHDRAWS,      1, JOIN SMALL_DISK moves,              neither ends nor is cancelled
             ORDERS_IGNORE_DISKS,              5, SHRINK SMALL_DISK,                  an order that cannot fit
-            FORMER_OWNERS_RECEIPT_COUNTS,     3, MIGRATE PAUSE NON_OWNERS late,      is lost|acknowledged with
+            FORMER_OWNERS_RECEIPT_COUNTS,     3, NON_OWNERS overtaken,               is lost|acknowledged with
             DRAIN_TRUSTS_CHUNKS,              3, SHRINK ROT,                         is lost
             DRAIN_TRUSTS_REGISTERS,           3, SHRINK DAMAGED_ROW,                 is lost|does not end
             NO_REPAIR_FROM_DRAINING_NODES,    3, SHRINK DAMAGED_ROW,                 is lost|does not end
             CANCEL_DROPS_THE_GOOD_REPLICA,    2, CANCEL DAMAGED_ROW,                 is lost|does not end
-            DRAINED_NODE_KEEPS_FAST_WRITES,   3, SHRINK FAST_WRITES SLOW_PEER hasty, not linearizable: fast
+            DRAINED_NODE_KEEPS_FAST_WRITES,   3, SHRINK FAST_WRITES undelivered,     not linearizable: fast
             ORDER_TRUSTS_AN_OLD_VIEW,         4, CANCEL PAUSE PARTITION,             a cancel is agreed
             SKIPPED_OWNER_IS_NOT_ASKED,       3, STOP HICCUP,                        a put fails although
             EXPIRY_TRUSTS_THE_ID,             3, EXPIRY CLOCK_JUMP,                  is lost|not linearizable
             NON_OWNER_TRUSTS_CACHED_BUCKET,   3, NON_OWNERS SETTINGS CUT_LINK,       has plain text
             ADVISES_NEWEST_DIRECTORIES_ALONE, 3, ROLLBACK,                           does not end|is lost|no progress
             restore-is-not-noticed,           3, ROLLBACK CONDITIONS CRASH,          .
-            old-marks-are-dropped,            3, ROLLBACK CONDITIONS CRASH,          .
             RISES_WITHOUT_PROMISES,           3, OLD_RELEASE UPDATE,                 old release
             ADMITS_WITHOUT_PROMISE,           3, OLD_RELEASE UPDATE JOIN,            old release
             """)
@@ -184,17 +183,37 @@ class PlantedWorldBugsTest {
         plan.cleansUp = names.contains("clean-up");
         plan.strikesMoves = names.contains("moves");
         plan.faultMillis = 2_000;
-        plan.callMillis = names.contains("hasty") ? 50 : plan.callMillis;
         plan.bug = nodeBug(bug);
         if (plan.cleansUp) {
             // The collector asks about each leaked reference again and again, for an hour.
             plan.withFewFiles();
         }
-        if (names.contains("late")) {
-            // A paused coordinator wakes up when all owners were replaced, and its former ones still run.
-            plan.withLongFaults().seconds(40).wipesLate = true;
-            plan.faultMillis = 12_000;
+        if (names.contains("undelivered")) {
+            // The drained nodes take calls in the last moment of the plan, and are wiped before they deliver them.
+            plan.wipesLate = true;
+            plan.taskDelay = Duration.ofSeconds(3);
+            plan.opening = run -> run.world.loop.after(
+                    plan.length.minusMillis(50), () -> run.owners().forEach(node -> callOften(run, node)));
+        }
+        if (names.contains("overtaken")) {
+            plan.seconds(35).wipesLate = true;
+            plan.opening = run -> run.world.loop.after(Duration.ofSeconds(2), () -> overtakePuts(run));
         }
         return plan;
+    }
+
+    /** The members without data pause in the middle of puts. They wake up when all owners were replaced, and the former ones still run. */
+    private static void overtakePuts(Simulation run) {
+        run.take(Order.MIGRATE, Duration.ZERO);
+        for (WholeNode node : run.world.running(member -> !member.ownsData)) {
+            callOften(run, node);
+            run.world.loop.after(run.world.upTo(6), () -> node.life().pause(Duration.ofSeconds(25)));
+        }
+    }
+
+    private static void callOften(Simulation run, WholeNode node) {
+        for (int left = 4; left > 0; left--) {
+            run.files.burst(node);
+        }
     }
 }

@@ -106,6 +106,7 @@ public final class Simulation {
         Optional<Workload> records =
                 plan.repeatsOldWrites ? Optional.of(new RepeatedRecordsWorkload(this)) : Optional.empty();
         records.ifPresent(workload -> repeat(WORKLOAD_PAUSE_MILLIS, workload::step));
+        plan.opening.accept(this);
         if (plan.aim == null) {
             plan.script().forEach(step -> world.loop.after(step.at(), () -> take(step.subject(), step.time())));
         } else {
