@@ -16,6 +16,7 @@ import io.keplerfs.cluster.register.value.RegisterValue;
 import io.keplerfs.cluster.rpc.MessageKind;
 import io.keplerfs.sim.SimNetwork.Courier;
 import io.keplerfs.spi.RegisterRow;
+import io.keplerfs.values.NodeId;
 import io.keplerfs.values.VersionId;
 import java.time.Duration;
 import java.util.List;
@@ -138,6 +139,24 @@ class LedgerScenarioTest {
             }
         }
         return request;
+    }
+
+    /** Rivals that each waited for the timeout of a round would refuse each other's ballots until their calls fail. */
+    @Test
+    void twoFirstValuesLetNoWriteWaitForAnUnreachableOwner() {
+        for (int owner = 2; owner <= 3; owner++) {
+            NodeId accepting = id(owner);
+            cluster.network.courier((from, to, kind) -> to.equals(accepting) ? 0 : Courier.LOST);
+            cluster.await(cluster.at(owner + 2).change(KEY, version(owner), false, PUT, false, SHORT));
+            assertThat(stored(owner).isFirstValue()).isTrue();
+        }
+        cluster.network.courier((from, to, kind) -> to.equals(id(1)) ? Courier.LOST : 20);
+
+        CompletableFuture<ChangeResult> write = cluster.at(5).change(KEY, version(8), true, PUT, false, SHORT);
+        cluster.pass(Duration.ofMillis(5));
+        cluster.node(1).crash();
+
+        assertThat(cluster.await(write)).isInstanceOf(ChangeResult.Done.class);
     }
 
     /** Owners 1 and 2 have chosen the request. Owner 3 has missed it, and has accepted a later first value that nobody has finished. */

@@ -81,6 +81,11 @@ record AcceptorClient(
         return null;
     }
 
+    /** Call it if too few owners can be reached. They may have handed over and left before this node has heard of that. */
+    void failUnlessViewIsOld(Runnable fail, Runnable again) {
+        var unused = ownerLookup.catchUp().thenAccept(isOld -> (isOld ? again : fail).run());
+    }
+
     /** Sends the same request to every owner. */
     void askAll(RegisterRequest request, long deadline, Round round) {
         Message message = request.encode();

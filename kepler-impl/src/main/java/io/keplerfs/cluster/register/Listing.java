@@ -104,7 +104,7 @@ final class Listing {
                 return;
             } else if (unavailable != null) {
                 // Like reads and writes, a listing reports an outage at once, not after the timeout.
-                fail(unavailable);
+                acceptors.failUnlessViewIsOld(() -> fail(unavailable), () -> retryLater(unavailable));
                 return;
             }
             if (!chooseOwners(ownerSets, group.getValue(), plan)) {

@@ -103,7 +103,7 @@ final class RegisterRead {
         } else if (ownerSets.equals(OwnerSets.UNKNOWN)) {
             retryLater(unavailable);
         } else {
-            fail(unavailable);
+            acceptors.failUnlessViewIsOld(() -> fail(unavailable), () -> retryLater(unavailable));
         }
     }
 

@@ -2,11 +2,14 @@ package io.keplerfs.sim.platform;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.keplerfs.Bucket;
+import io.keplerfs.ListOptions;
 import io.keplerfs.sim.Seeds;
 import io.keplerfs.sim.platform.PlatformPlan.Step;
 import io.keplerfs.sim.whole.World;
 import java.time.Duration;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -44,6 +47,38 @@ class DisksTest {
             if (Seeds.isReplay()) {
                 System.out.println(run.story());
             }
+        });
+    }
+
+    /** No owner announces views to a job, which asks for them once a second. The pauses let the exit fall at each point of that second. */
+    @ParameterizedTest
+    @ValueSource(ints = {0, 330, 660})
+    void anIdleJobFindsTheLastOwnerRightAfterAStopBesideADeadOne(int pauseMillis) {
+        PlatformRun.check(plan(false), run -> {
+            String key = run.traffic.putOne();
+            run.traffic.pause();
+            List<Instance> owners = run.platform.wanted();
+            run.world.pass(Duration.ofMillis(pauseMillis));
+            Instance job = run.platform.startJob();
+            run.world.pass(Duration.ofSeconds(10).minusMillis(pauseMillis));
+            run.platform.loseMachine(owners.get(0));
+            run.world.pass(Duration.ofSeconds(2));
+
+            run.platform.stop(owners.get(1));
+            run.world.loop.runUntil(() -> !run.platform.running().contains(owners.get(1)), Duration.ofMinutes(1));
+            run.world.pass(Duration.ofMillis(10));
+
+            assertThat(run.world.failureOf(job.serve(cluster -> {
+                        Bucket files = cluster.bucket(World.BUCKET);
+                        return CompletableFuture.allOf(
+                                files.getAsync(key),
+                                files.putAsync("of-job", new byte[1]),
+                                files.listPageAsync(ListOptions.prefix("")));
+                    })))
+                    .isEmpty();
+            run.platform.stop(job);
+            run.platform.start();
+            run.platform.start();
         });
     }
 
