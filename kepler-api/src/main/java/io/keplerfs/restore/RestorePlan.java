@@ -36,7 +36,10 @@ public final class RestorePlan {
     /** The value of {@link #RESTORING} after a restore that has set all settings, and lacks files. A repetition only adds those. */
     private static final String ONLY_FILES = "files";
 
-    /** This note of a bucket names the other bucket whose copy was restored into it. It lets that restore be repeated. */
+    /**
+     * This note of a bucket names the other bucket whose copy was restored into it. It lets that restore be repeated. A backup has it too,
+     * so that the copies of a drill do not pass for those of its original. It is no setting, and counts in no comparison.
+     */
     public static final String RESTORED_FROM = "kepler.restored-from";
 
     /** As {@link #RESTORED_FROM}, but only of a bucket that this restore has set up. A repetition brings it the new denials of the original. */
@@ -363,7 +366,7 @@ public final class RestorePlan {
     /** The settings without mirrors, webhooks and the notes that a cluster writes by itself. A backup has only these. */
     public static BucketSettings portable(BucketSettings settings) {
         return only(settings, settings, note -> switch (note) {
-            case S3Notes.LIFECYCLE_ROUND, ExpiryNote.ROUND, RESTORED_FROM, SPARE_OF, RESTORING, PROMOTED -> false;
+            case S3Notes.LIFECYCLE_ROUND, ExpiryNote.ROUND, SPARE_OF, RESTORING, PROMOTED -> false;
             // A user's own note may have one of these two names.
             case ExpiredHistory.NOTE -> ExpiredHistory.of(settings).equals(ExpiredHistory.NONE);
             case "kepler.followers" -> !settings.notes().getOrDefault(note, "").startsWith("{\"format\":");
@@ -428,7 +431,7 @@ public final class RestorePlan {
     private static Stream<String> differingNotes(BucketSettings backup, BucketSettings bucket) {
         return Stream.of(backup, bucket)
                 .flatMap(settings -> portable(settings).notes().keySet().stream())
-                .filter(note -> !isEqual(backup, bucket, note))
+                .filter(note -> !note.equals(RESTORED_FROM) && !isEqual(backup, bucket, note))
                 .distinct()
                 .sorted();
     }

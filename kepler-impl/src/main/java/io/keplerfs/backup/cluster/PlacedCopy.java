@@ -9,12 +9,14 @@ import io.keplerfs.admin.BackupProgress;
 import io.keplerfs.admin.MirrorCopy;
 import io.keplerfs.backup.cluster.BackupHome.Seen;
 import io.keplerfs.backup.config.ClusterConfig;
+import io.keplerfs.backup.mirror.SiteClaim;
 import io.keplerfs.backup.restore.SiteCopy;
 import io.keplerfs.backup.site.SitePlace;
 import io.keplerfs.backup.site.StoredPlace;
 import io.keplerfs.follow.targets.TargetDownException;
 import io.keplerfs.follow.targets.TargetLink;
 import io.keplerfs.restore.InnerCopy;
+import io.keplerfs.restore.RestorePlan;
 import io.keplerfs.work.Retry;
 import java.io.IOException;
 import java.time.Duration;
@@ -156,6 +158,28 @@ public final class PlacedCopy implements InnerCopy {
             return isOfAnother ? new SitePlace(entry.name(), "") : place;
         }
 
+        /** The backup covers a drill like any bucket. Nothing tells a repeated drill from the restore of a bucket that has a new name. */
+        void requireOneCandidate() throws IOException {
+            Place known = place();
+            if (original.isPresent() || !neighbours.isEmpty() || known.home.isEmpty()) {
+                return;
+            }
+            BackupHome home = known.home.get();
+            Optional<String> source = asThrown(() -> home.claimAt(known.place))
+                    .map(SiteClaim::bucket)
+                    .filter(saved -> saved.name().equals(bucket))
+                    .map(saved -> saved.settings().notes().get(RestorePlan.RESTORED_FROM));
+            if (source.isPresent()
+                    && asThrown(home::read)
+                            .flatMap(seen -> seen.catalog().find(source.get()))
+                            .isPresent()) {
+                throw new PreconditionFailedException("the target has a backup of " + bucket + ", and one of "
+                        + source.get() + ", from which it was restored. Repeat a drill with --from " + source.get()
+                        + ", or under a new name. If " + bucket + " is no drill, pass --from " + bucket
+                        + ", or remove its note " + RestorePlan.RESTORED_FROM);
+            }
+        }
+
         private void requireOriginalAt(SitePlace place) throws IOException {
             if (original.isPresent()
                     && !asThrown(() -> new BackupHome(link, sites, place).claimAt(place))
@@ -202,12 +226,14 @@ public final class PlacedCopy implements InnerCopy {
 
     @Override
     public Restored restoreWithAdvice(RestoreOptions how, Consumer<Finding> listener) throws IOException {
+        search.requireOneCandidate();
         return copy().restoreWithAdvice(how, listener);
     }
 
     @Override
     public Restored restoreWithAdvice(RestoreOptions how, Consumer<Finding> listener, Consumer<String> warnings)
             throws IOException {
+        search.requireOneCandidate();
         return copy().restoreWithAdvice(how, listener, warnings);
     }
 

@@ -198,7 +198,7 @@ record ObjectImport(
                     file,
                     Outcome.KEPT,
                     "the source retains it in the mode " + theirs.mode() + " until " + theirs.until()
-                            + ", and the file has a retention of another mode. Change that yourself");
+                            + ", and the file has a retention of another mode. Change that yourself, because --overwrite does not");
         }
         return before.outcome() == Outcome.KEPT
                 ? before

@@ -49,7 +49,7 @@ public record SettingsRisk(String original, BucketSettings backup, String name, 
         Set<String> erased = new TreeSet<>(stricter());
         backup.notes().forEach((note, value) -> {
             boolean counts = switch (note) {
-                case S3Notes.OWNER, RestorePlan.REGION, S3Notes.ENCRYPTION -> false;
+                case S3Notes.OWNER, RestorePlan.REGION, S3Notes.ENCRYPTION, RestorePlan.RESTORED_FROM -> false;
                 case S3Notes.POLICY, S3Notes.ACL -> original.equals(name);
                 case ExpiryNote.RULES -> !bucket.expiry().containsAll(backup.expiry());
                 default -> !note.startsWith(ExpiryNote.OF_APPLICATION);

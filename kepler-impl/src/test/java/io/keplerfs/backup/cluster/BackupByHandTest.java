@@ -144,6 +144,49 @@ class BackupByHandTest {
     }
 
     @Test
+    void aRepeatedDrillNeverReadsTheBackupOfTheEarlierDrill() throws Exception {
+        try (KeplerTestCluster offsite = KeplerTestCluster.startWithS3(1)) {
+            Target target = targetWith(offsite, "copy").withBucket("copy");
+            MirrorCopy.RestoreOptions all = MirrorCopy.RestoreOptions.defaults();
+            try (KeplerNode node = start("production", target, "offsite")) {
+                node.cluster().bucket("files").put("a", new byte[1]);
+                awaitCopy(offsite, "copy", "a");
+                awaitMirrors(node, 1);
+                restore(node, "files-drill", target, all);
+                awaitCopy(offsite, "copy", ".kepler/buckets/files-drill/a");
+                awaitMirrors(node);
+            }
+
+            try (KeplerNode next = start("next", target, "offsite")) {
+                next.cluster().bucket("files").put("b", new byte[2]);
+                next.cluster().bucket("files-drill").put("c", new byte[3]);
+                awaitCopy(offsite, "copy", "b");
+                awaitCopy(offsite, "copy", ".kepler/buckets/files-drill/c");
+                awaitMirrors(next);
+
+                assertThatThrownBy(() -> restore(next, "files-drill", target, all))
+                        .hasMessageContaining("--from files");
+                for (String original : List.of("files", "files-drill")) {
+                    try (InnerCopy copy =
+                            ((InnerCopy) MirrorCopy.open(next.cluster(), "files-drill", target)).ofOriginal(original)) {
+                        assertThat(copy.restoreWithAdvice(all, finding -> {}).original())
+                                .isEqualTo(original);
+                    }
+                }
+                Bucket drill = next.cluster().bucket("files-drill");
+                assertThat(drill.get("b")).hasSize(2);
+
+                for (String key : List.of("a", "b", "c")) {
+                    drill.delete(key);
+                }
+                next.cluster().deleteBucket("files-drill");
+                assertThatThrownBy(() -> restore(next, "files-drill", target, all))
+                        .hasMessageContaining("--from files");
+            }
+        }
+    }
+
+    @Test
     void aDrillReadsItsOwnBucketAndATimeBringsADeletedBucketBack() throws Exception {
         try (KeplerTestCluster offsite = KeplerTestCluster.startWithS3(1)) {
             Target target = targetWith(offsite, "copy").withBucket("copy");
@@ -243,11 +286,15 @@ class BackupByHandTest {
     }
 
     private static void awaitMirrors(KeplerNode node) {
+        awaitMirrors(node, 2);
+    }
+
+    private static void awaitMirrors(KeplerNode node, int count) {
         await().atMost(PATIENCE)
                 .until(() -> node.cluster().admin().mirrors().list().stream()
                                 .filter(mirror -> mirror.lag().isPresent())
                                 .count()
-                        == 2);
+                        == count);
     }
 
     private KeplerNode start(String name, Target target, String backup) throws Exception {

@@ -76,7 +76,7 @@ class RestoredSettingsTest {
     }
 
     private BucketSettings settingsOf(String bucket) throws KeplerException {
-        return RestorePlan.portable(two.cluster.bucketInfo(bucket).settings());
+        return RestorePlan.portable(two.cluster.bucketInfo(bucket).settings()).withoutNote(RestorePlan.RESTORED_FROM);
     }
 
     private void putWithAcl(String key, int size, String acl) throws KeplerException {

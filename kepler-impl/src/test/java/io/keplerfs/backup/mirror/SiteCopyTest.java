@@ -103,7 +103,7 @@ class SiteCopyTest {
         restored.delete("a");
         assertThat(restore().counts()).as("a repetition").isEqualTo(Map.of(Outcome.RESTORED, 1L));
         assertThat(RestorePlan.portable(two.cluster.bucketInfo(restored.name()).settings()))
-                .isEqualTo(BucketSettings.DEFAULTS);
+                .isEqualTo(BucketSettings.DEFAULTS.withNote(RestorePlan.RESTORED_FROM, two.source.name()));
 
         String empty = two.cluster.createBucket(newName()).name();
         assertThat(two.restore(empty, RestoreOptions.defaults()).counts()).isEqualTo(Map.of(Outcome.RESTORED, 1L));
