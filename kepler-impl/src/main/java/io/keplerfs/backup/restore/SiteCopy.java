@@ -452,7 +452,7 @@ public final class SiteCopy implements InnerCopy {
                     + " replace them. With --no-deletes, it only replaces. "
                     + ComparisonText.howToFetch(bucket, link.target().name())
                     + ", adding --overwrite to replace a file, or --apply-settings to take its ACL and the settings of the backup,"
-                    + " which can make files public. Give up the others with --force."
+                    + " which can make files public. Give up the others, and any older versions, with --force."
                     + " After a restore with --to, fetching them brings back the later state");
         }
     }

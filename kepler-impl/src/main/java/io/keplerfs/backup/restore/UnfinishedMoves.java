@@ -52,15 +52,17 @@ final class UnfinishedMoves {
                 && stamp.id().notBeforeMillis().orElse(0) > recentAfter.toEpochMilli();
     }
 
-    /** Call it when all files are restored. The listener gets the key of each source that it deletes. */
+    /** Call it when all files are restored. The listener gets the key of each source that this pass or an earlier one may have deleted. */
     void complete(Bucket bucket, FileWalk walk, Consumer<String> deleted) {
         moves.forEach((copy, move) -> walk.submit(
                 move.sourceKey,
                 () -> {
                     String source = move.source.toString();
-                    if (has(bucket, move.sourceKey, source) && has(bucket, move.targetKey, copy)) {
+                    if (has(bucket, move.targetKey, copy)) {
                         deleted.accept(move.sourceKey);
-                        bucket.delete(move.sourceKey, DeleteOptions.ifMatch(source));
+                        if (has(bucket, move.sourceKey, source)) {
+                            bucket.delete(move.sourceKey, DeleteOptions.ifMatch(source));
+                        }
                     }
                     return Optional.empty();
                 },

@@ -96,7 +96,6 @@ class PlantedWorldBugsTest {
         return Stream.of(needs.split(" ", -1)).allMatch(name -> switch (name) {
             case "pages" ->
                 plan.pageTime.toSeconds() > 2 && plan.limits.thresholds().pageRows() < 5 && shrinksOnlyAfterMerge(plan);
-            case "old" -> plan.repeatsOldWrites;
             case "fast" -> plan.has(Feature.FAST_WRITES) && !plan.has(Feature.VERSIONS);
             case "large" -> plan.clusters.get(0) > 3;
             case "drains" -> plan.strikesDrains;

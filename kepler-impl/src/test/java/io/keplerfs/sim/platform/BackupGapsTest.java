@@ -1,5 +1,6 @@
 package io.keplerfs.sim.platform;
 
+import org.junit.jupiter.params.provider.CsvSource;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -179,13 +180,15 @@ class BackupGapsTest {
     }
 
     @ParameterizedTest
-    @ValueSource(booleans = {false, true})
-    void aRestoreCompletesAMoveWhoseTargetHasReachedTheBackup(boolean hasClaimOfSource) {
+    @CsvSource({"false, false", "true, false", "false, true"})
+    void aRestoreCompletesAMoveWhoseTargetHasReachedTheBackup(boolean hasClaimOfSource, boolean needsTwoPasses) {
         play(withBackup(false), run -> {
             done(run, bucket -> bucket.putAsync("new-a", new byte[1]));
             done(run, bucket -> bucket.putAsync("new-b", new byte[2]));
             done(run, bucket -> SavedWritesTest.move(bucket, "new-b", "done-b"));
             done(run, bucket -> bucket.putAsync("new-b", new byte[3]));
+            // The index then names the source, so the next mirror skips it unless the restore says otherwise.
+            run.world.pass(Duration.ofMinutes(2));
             run.offsite().stalled.add(hasClaimOfSource ? "done-a" : "new-a");
             assertThat(failureOf(run, any(run), bucket -> SavedWritesTest.move(bucket, "new-a", "done-a")))
                     .isPresent();
@@ -196,7 +199,16 @@ class BackupGapsTest {
             }
             assertThat(List.of("new-a", "done-a")).allMatch(key -> hasCopy(run, key));
 
-            new BackupScenes(run).replaceCluster(3);
+            BackupScenes scenes = new BackupScenes(run);
+            if (needsTwoPasses) {
+                run.offsite().unreadable.add("new-b");
+                scenes.startEmpty(3);
+                run.world.pass(Duration.ofMinutes(4));
+                run.offsite().unreadable.clear();
+                scenes.awaitRestore();
+            } else {
+                scenes.replaceCluster(3);
+            }
 
             List<String> keys = new CatalogScenes(run)
                     .ask(cluster -> Stream.of("new-a", "new-b", "done-a", "done-b")
