@@ -3,6 +3,7 @@ package io.keplerfs.backup.restore;
 import static io.keplerfs.backup.restore.FileWalk.found;
 
 import com.google.common.io.Closer;
+import io.keplerfs.FileInfo;
 import io.keplerfs.admin.MirrorCopy;
 import io.keplerfs.backup.index.Coverage;
 import io.keplerfs.backup.index.IndexException;
@@ -156,6 +157,15 @@ public final class BackupProof implements AutoCloseable {
     boolean names(String key, Origin copy) throws IOException {
         return index.isPresent()
                 && index.get().find(key).map(IndexLine::identity).equals(Optional.of(copy.identity()));
+    }
+
+    /** Whether the index has the key, and names no copy with the type, metadata and notes of this file. */
+    boolean describesOtherwise(FileInfo file) throws IOException {
+        return index.isPresent()
+                && index.get()
+                        .find(file.key())
+                        .filter(line -> !Origin.namesDescription(line.identity(), file))
+                        .isPresent();
     }
 
     /** The note with which a mirror continues this index. Empty without an index. */

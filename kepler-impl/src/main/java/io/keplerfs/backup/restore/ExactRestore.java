@@ -344,7 +344,7 @@ final class ExactRestore {
         };
     }
 
-    /** So a pass that is repeated for a few files sends no request for most of the others. */
+    /** So a pass that is repeated for a few files sends no request for most of the others. Only its copy has the claim of a move. */
     private boolean isRestoredAlready(String key, Site.Listed listed) throws IOException {
         if (isEmpty
                 || terms.layer() != SiteCopy.Layer.ONLY
@@ -352,7 +352,9 @@ final class ExactRestore {
             return false;
         }
         KeyState state = bucket.stateOf(key);
-        return !state.keepsVersions() && state.current().isPresent();
+        return !state.keepsVersions()
+                && state.current().isPresent()
+                && !proof.describesOtherwise(state.current().get());
     }
 
     private Optional<Finding> restoreCurrent(String key, Site.Opened copy) throws IOException {

@@ -106,6 +106,11 @@ public record Origin(
         return sha256.substring(0, 16) + fingerprint.substring(16);
     }
 
+    /** Whether an {@link #identity} is that of a copy with the type, metadata and notes of this file. */
+    public static boolean namesDescription(String identity, FileInfo file) {
+        return identity.endsWith(Fingerprint.of(file).substring(CopyNotes.HALF));
+    }
+
     /** Whether an {@link #identity} is that of a copy with these bytes. */
     public static boolean namesBytes(String identity, String sha256) {
         return identity.startsWith(sha256.substring(0, 16));

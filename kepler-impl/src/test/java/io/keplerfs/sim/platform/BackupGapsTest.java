@@ -1,6 +1,5 @@
 package io.keplerfs.sim.platform;
 
-import org.junit.jupiter.params.provider.CsvSource;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -45,6 +44,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Plays rare cases of a backup: late requests, lost objects, and members whose settings differ. */
@@ -180,8 +180,8 @@ class BackupGapsTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"false, false", "true, false", "false, true"})
-    void aRestoreCompletesAMoveWhoseTargetHasReachedTheBackup(boolean hasClaimOfSource, boolean needsTwoPasses) {
+    @CsvSource({"false, false", "true, false", "true, true"})
+    void aRestoreCompletesAMoveWhoseTargetHasReachedTheBackup(boolean isTargetLate, boolean needsTwoPasses) {
         play(withBackup(false), run -> {
             done(run, bucket -> bucket.putAsync("new-a", new byte[1]));
             done(run, bucket -> bucket.putAsync("new-b", new byte[2]));
@@ -189,12 +189,16 @@ class BackupGapsTest {
             done(run, bucket -> bucket.putAsync("new-b", new byte[3]));
             // The index then names the source, so the next mirror skips it unless the restore says otherwise.
             run.world.pass(Duration.ofMinutes(2));
-            run.offsite().stalled.add(hasClaimOfSource ? "done-a" : "new-a");
+            if (needsTwoPasses) {
+                run.offsite().unwritable.add("new-a");
+            }
+            run.offsite().stalled.add(isTargetLate ? "done-a" : "new-a");
             assertThat(failureOf(run, any(run), bucket -> SavedWritesTest.move(bucket, "new-a", "done-a")))
                     .isPresent();
             loseAll(run);
             run.offsite().stalled.clear();
-            if (hasClaimOfSource) {
+            run.offsite().unwritable.clear();
+            if (isTargetLate) {
                 run.offsite().applyLateWrites();
             }
             assertThat(List.of("new-a", "done-a")).allMatch(key -> hasCopy(run, key));
@@ -219,6 +223,33 @@ class BackupGapsTest {
             assertThat(keys).containsExactly("new-b", "done-a", "done-b");
             run.world.pass(Duration.ofSeconds(10));
             assertThat(hasCopy(run, "new-a")).isFalse();
+        });
+    }
+
+    @Test
+    void aSecondPassCompletesAMoveThatWasAbandonedLongAgo() {
+        play(withBackup(false), run -> {
+            done(run, bucket -> bucket.putAsync("new-a", new byte[1]));
+            run.offsite().unwritable.add("done-a");
+            assertThat(failureOf(run, any(run), bucket -> SavedWritesTest.move(bucket, "new-a", "done-a")))
+                    .isPresent();
+            run.offsite().unwritable.clear();
+            run.world.pass(Duration.ofMinutes(18));
+            done(run, bucket -> bucket.putAsync("later", new byte[1]));
+            run.world.pass(Duration.ofMinutes(2));
+            assertThat(List.of("new-a", "done-a")).allMatch(key -> hasCopy(run, key));
+            loseAll(run);
+
+            BackupScenes scenes = new BackupScenes(run);
+            run.offsite().unreadable.add("done-a");
+            scenes.startEmpty(3);
+            run.world.pass(Duration.ofMinutes(4));
+            run.offsite().unreadable.clear();
+            scenes.awaitRestore();
+
+            done(run, bucket -> bucket.getAsync("done-a"));
+            assertThat(failureOf(run, any(run), bucket -> bucket.getAsync("new-a")))
+                    .containsInstanceOf(NotFoundException.class);
         });
     }
 
