@@ -101,6 +101,8 @@
     <surefire.jvm.extra/>
     <!-- Short tests need a fifth less processor time without the optimising compiler. The long simulations need it. -->
     <test.compilers>-XX:TieredStopAtLevel=1</test.compilers>
+    <!-- With one compiler the code cache has only 48 MB. Many test classes in one JVM fill that, and lambdas then fail to link. -->
+    <test.jvm>-XX:ReservedCodeCacheSize=240m -XX:+UseSerialGC</test.jvm>
     <!-- *Figures run for long and print what they measured; see the profile sim. -->
     <surefire.includes>**/*Test.java</surefire.includes>
     <surefire.excludes>**/*Figures.java</surefire.excludes>
@@ -174,7 +176,7 @@
           <groups>${test.groups}</groups>
           <!-- Many tests wait for timers of real nodes: more processes use the time. -->
           <forkCount>${surefire.forks}</forkCount>
-          <argLine>${test.compilers} -XX:+UseSerialGC -Duser.timezone=UTC -Dfile.encoding=UTF-8 -Dtest.log=target/test-${surefire.forkNumber}.log ${surefire.jvm.extra}</argLine>
+          <argLine>${test.compilers} ${test.jvm} -Duser.timezone=UTC -Dfile.encoding=UTF-8 -Dtest.log=target/test-${surefire.forkNumber}.log ${surefire.jvm.extra}</argLine>
           <systemPropertyVariables><seeds.times>${seeds.times}</seeds.times></systemPropertyVariables>
         </configuration>
       </plugin>
@@ -190,7 +192,7 @@
           <forkCount>${failsafe.forks}</forkCount>
           <!-- UpgradeIT takes by far the longest. It starts early, so that the other forks have work until the end. -->
           <runOrder>reversealphabetical</runOrder>
-          <argLine>-XX:TieredStopAtLevel=1 -XX:+UseSerialGC -Dtest.log=target/it-${surefire.forkNumber}.log ${surefire.jvm.extra}</argLine>
+          <argLine>-XX:TieredStopAtLevel=1 ${test.jvm} -Dtest.log=target/it-${surefire.forkNumber}.log ${surefire.jvm.extra}</argLine>
         </configuration>
         <executions>
           <execution><goals><goal>integration-test</goal><goal>verify</goal></goals></execution>
