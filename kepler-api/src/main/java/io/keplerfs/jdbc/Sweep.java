@@ -192,7 +192,9 @@ final class Sweep {
         try {
             keys = readKeys(key -> true);
         } catch (UnreadableKeysException | InterruptedException failure) {
-            claim.hasRead(asked, Duration.between(asked, clock.now()).abs(), false);
+            // A wait for a connection has cost the database nothing, so it needs no rest.
+            Instant began = SqlErrors.isLackOfConnection(failure) ? clock.now() : asked;
+            claim.hasRead(began, Duration.between(began, clock.now()).abs(), false);
             throw failure;
         }
         Duration took = Duration.between(asked, clock.now()).abs();

@@ -1,5 +1,6 @@
 package io.keplerfs.sim.uploads;
 
+import java.sql.SQLTransientConnectionException;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.time.Duration.ofMinutes;
 import static java.time.Duration.ofSeconds;
@@ -80,6 +81,7 @@ class SweepStoriesTest {
     private Duration skew = Duration.ZERO;
     private Runnable afterQuery = () -> {};
     private boolean isDatabaseDown;
+    private boolean isPoolEmpty;
     private String query = "SELECT file_key FROM document";
     private int queries;
 
@@ -120,6 +122,10 @@ class SweepStoriesTest {
                 path,
                 query,
                 keys -> {
+                    if (isPoolEmpty) {
+                        world.threads.sleep(ofSeconds(30));
+                        throw new IllegalStateException(new SQLTransientConnectionException("no connection in 30 s"));
+                    }
                     queries++;
                     List.copyOf(rows).forEach(keys);
                     afterQuery.run();
@@ -333,6 +339,23 @@ class SweepStoriesTest {
 
         assertThat(queries).isBetween(fewest, most);
         assertThat(piecesOfTheLedger()).hasSizeLessThan(36);
+    }
+
+    @Test
+    void aWaitForAConnectionDoesNotDelayTheNextReading() {
+        name("used");
+        store("used");
+        VirtualSweeper daily = running(newSweeper(PATH, Duration.ofDays(1)));
+        world.pass(ofMinutes(2));
+        isPoolEmpty = true;
+        daily.requestReading();
+        world.pass(ofMinutes(1));
+        queries = 0;
+
+        isPoolEmpty = false;
+        world.pass(ofMinutes(2));
+
+        assertThat(queries).isOne();
     }
 
     private List<FileInfo> piecesOfTheLedger() {
