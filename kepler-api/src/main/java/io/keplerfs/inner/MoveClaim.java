@@ -90,6 +90,21 @@ public record MoveClaim(
                 && replaced.equals(other.replaced);
     }
 
+    /**
+     * This claim with the keys that the bucket itself has, because a wrapper may have put a prefix before them.
+     *
+     * @param key that of the source or of the copy, with the prefix
+     * @return empty if the claim names another file
+     */
+    public Optional<MoveClaim> withPrefixOf(String key, boolean isSource) {
+        String named = isSource ? sourceKey : targetKey;
+        if (!key.endsWith(named)) {
+            return Optional.empty();
+        }
+        String prefix = key.substring(0, key.length() - named.length());
+        return Optional.of(new MoveClaim(isOpen, prefix + sourceKey, source, prefix + targetKey, replaced, id));
+    }
+
     public MoveClaim released() {
         return new MoveClaim(false, sourceKey, source, targetKey, replaced, id);
     }

@@ -6,7 +6,6 @@ import io.keplerfs.FileInfo;
 import io.keplerfs.Notes;
 import io.keplerfs.backup.site.VersionStamp;
 import io.keplerfs.inner.MoveClaim;
-import io.keplerfs.values.VersionId;
 import java.io.IOException;
 import java.time.Instant;
 import java.util.Map;
@@ -19,28 +18,22 @@ import java.util.function.Consumer;
  * nobody else would. It needs the original version ids. Thread-safe.
  */
 final class UnfinishedMoves {
-    private record Move(String sourceKey, VersionId source, String targetKey) {}
-
     private final Instant recentAfter;
 
     /** By the id of the copy. */
-    private final Map<String, Move> moves = new ConcurrentSkipListMap<>();
+    private final Map<String, MoveClaim> moves = new ConcurrentSkipListMap<>();
 
     /** @param recentAfter the backup has the claim or the delete of each source whose move began before this time */
     UnfinishedMoves(Instant recentAfter) {
         this.recentAfter = recentAfter;
     }
 
-    /** Looks at the notes of a current copy. A wrapper of the bucket may have put a prefix before the keys that its claim names. */
+    /** Looks at the notes of a current copy. */
     void see(String key, VersionStamp stamp, Notes notes) {
         MoveClaim.in(notes).filter(MoveClaim::isOpen).ifPresent(claim -> {
             boolean isSource = claim.source().equals(stamp.id());
-            String named = isSource ? claim.sourceKey() : claim.targetKey();
-            if (key.endsWith(named) && (isSource || isRecentCopy(claim, stamp))) {
-                String prefix = key.substring(0, key.length() - named.length());
-                moves.put(
-                        claim.id().toString(),
-                        new Move(prefix + claim.sourceKey(), claim.source(), prefix + claim.targetKey()));
+            if (isSource || isRecentCopy(claim, stamp)) {
+                claim.withPrefixOf(key, isSource).ifPresent(move -> moves.put(claim.id().toString(), move));
             }
         });
     }
@@ -55,13 +48,13 @@ final class UnfinishedMoves {
     /** Call it when all files are restored. The listener gets the key of each source that this pass or an earlier one may have deleted. */
     void complete(Bucket bucket, FileWalk walk, Consumer<String> deleted) {
         moves.forEach((copy, move) -> walk.submit(
-                move.sourceKey,
+                move.sourceKey(),
                 () -> {
-                    String source = move.source.toString();
-                    if (has(bucket, move.targetKey, copy)) {
-                        deleted.accept(move.sourceKey);
-                        if (has(bucket, move.sourceKey, source)) {
-                            bucket.delete(move.sourceKey, DeleteOptions.ifMatch(source));
+                    String source = move.source().toString();
+                    if (has(bucket, move.targetKey(), copy)) {
+                        deleted.accept(move.sourceKey());
+                        if (has(bucket, move.sourceKey(), source)) {
+                            bucket.delete(move.sourceKey(), DeleteOptions.ifMatch(source));
                         }
                     }
                     return Optional.empty();

@@ -347,16 +347,11 @@ public record FileCommitter(
         if (!call.awaitsBackup() || !options.ifClaimed().orElse(false)) {
             return completedFuture(true);
         }
-
-        // A wrapper of the bucket may have put a prefix before the keys that the claim names.
-        String key = source.key();
         return versions.newest(source, call.left())
                 .thenApply(value -> StoredVersion.current(value)
                         .flatMap(version -> MoveClaim.in(version.info(source).notes()))
-                        .filter(claim -> key.endsWith(claim.sourceKey()))
-                        .map(claim -> key.substring(
-                                        0, key.length() - claim.sourceKey().length())
-                                + claim.targetKey()))
+                        .flatMap(claim -> claim.withPrefixOf(source.key(), true))
+                        .map(MoveClaim::targetKey))
                 .thenCompose(Futures.ifPresent(
                         target -> call.saveFirst(bucket, target).thenAccept(saved -> {})));
     }
