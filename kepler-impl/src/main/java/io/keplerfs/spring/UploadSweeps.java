@@ -27,6 +27,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 import javax.sql.DataSource;
 import org.springframework.beans.factory.NoSuchBeanDefinitionException;
@@ -281,7 +282,7 @@ final class UploadSweeps implements SmartLifecycle, AutoCloseable {
         Thread thread = new IsolatedThreads().newThread("kepler-sweep", work);
         endings.add(() -> {
             thread.interrupt();
-            Uninterruptibles.joinUninterruptibly(thread, BRIEF_WAIT);
+            Uninterruptibles.joinUninterruptibly(thread, BRIEF_WAIT.toMillis(), TimeUnit.MILLISECONDS);
         });
         return thread;
     }
