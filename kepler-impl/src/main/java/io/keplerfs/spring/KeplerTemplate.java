@@ -15,6 +15,7 @@ import io.keplerfs.admin.ClusterAdmin;
 import io.keplerfs.base.wire.FileNames;
 import io.keplerfs.inner.SweptPath;
 import io.keplerfs.inner.UploadPath;
+import io.keplerfs.spring.serving.TrashWait;
 import io.keplerfs.spring.serving.UserErrors;
 import io.keplerfs.spring.serving.VariantMaker;
 import io.keplerfs.text.ContentHeaders;
@@ -74,6 +75,7 @@ public class KeplerTemplate {
 
     private final KeplerCluster cluster;
     private final VariantMaker variants;
+    private final TrashWait trashWait = new TrashWait();
 
     /** Makes the content of a {@linkplain #variant variant}. */
     @FunctionalInterface
@@ -416,12 +418,7 @@ public class KeplerTemplate {
 
     private boolean comesBack(Bucket bucket, String key, Duration timeout) throws KeplerException {
         Optional<SweptPath.Listener> sweeper = sweeperOf(bucket, key);
-        try {
-            return sweeper.isPresent() && sweeper.get().awaitReturn(key, timeout);
-        } catch (InterruptedException interrupted) {
-            Thread.currentThread().interrupt();
-            throw new UnavailableException("the download was interrupted while it waited for the trash", interrupted);
-        }
+        return sweeper.isPresent() && trashWait.awaitReturn(sweeper.get(), key, timeout, isInTransaction());
     }
 
     @Override

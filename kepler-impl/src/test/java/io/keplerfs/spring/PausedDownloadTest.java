@@ -1,15 +1,26 @@
 package io.keplerfs.spring;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.mockito.ArgumentMatchers.any;
+import static org.mockito.Mockito.mock;
+import static org.mockito.Mockito.when;
 
 import io.keplerfs.Bucket;
 import io.keplerfs.InMemoryNetwork;
 import io.keplerfs.KeplerNode;
+import io.keplerfs.NotFoundException;
+import io.keplerfs.inner.SweptPath;
+import io.keplerfs.inner.UploadPath;
 import jakarta.persistence.EntityManager;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.URI;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.UUID;
+import java.util.function.Consumer;
 import java.util.stream.Stream;
 import org.h2.jdbcx.JdbcConnectionPool;
 import org.junit.jupiter.api.AfterAll;
@@ -40,6 +51,7 @@ class PausedDownloadTest {
     private static final LocalContainerEntityManagerFactoryBean unit = new LocalContainerEntityManagerFactoryBean();
     private static KeplerNode node;
     private static Bucket files;
+    private static KeplerTemplate template;
 
     private final OpenEntityManagerInViewInterceptor openInView = new OpenEntityManagerInViewInterceptor();
     private final WebRequest request = new ServletWebRequest(new MockHttpServletRequest());
@@ -54,6 +66,7 @@ class PausedDownloadTest {
         node = Applications.node("a", InMemoryNetwork.create());
         files = node.cluster().createBucket("files");
         files.put("key", new byte[10]);
+        template = new KeplerTemplate(node.cluster());
     }
 
     @AfterAll
@@ -82,10 +95,7 @@ class PausedDownloadTest {
     private static int connectionsDuringDownload(String key, String range) {
         RequestEntity<Void> get =
                 RequestEntity.get(URI.create("/")).header("Range", range).build();
-        try (InputStream body = new KeplerTemplate(node.cluster())
-                .respond(files, key, get)
-                .getBody()
-                .getInputStream()) {
+        try (InputStream body = template.respond(files, key, get).getBody().getInputStream()) {
             assertThat(body.read()).isZero();
             return pool.getActiveConnections();
         } catch (IOException failure) {
@@ -113,6 +123,54 @@ class PausedDownloadTest {
         entities.getTransaction().begin();
         assertThat(connectionsDuringDownload(findKey(), "none")).isOne();
         entities.getTransaction().commit();
+    }
+
+    private static void downloadMissingFile() {
+        RequestEntity<Void> get = RequestEntity.get(URI.create("/")).build();
+        assertThatThrownBy(() -> template.respond(files, "swept/missing", get)).isInstanceOf(NotFoundException.class);
+    }
+
+    /** Runs the downloads with a sweeper that calls the listener in place of each wait for the trash. */
+    private static void withSweeper(Consumer<Duration> waits, Runnable downloads) throws Exception {
+        SweptPath.Listener sweeper = mock();
+        when(sweeper.awaitReturn(any(), any())).then(call -> {
+            waits.accept(call.getArgument(1));
+            return false;
+        });
+        try (SweptPath unused = SweptPath.sweep(node.cluster(), UploadPath.parse("files/swept/"), sweeper)) {
+            downloads.run();
+        }
+    }
+
+    @Test
+    void aDownloadGivesItsConnectionBackBeforeItWaitsForTheTrash() throws Exception {
+        findKey();
+        List<Integer> connections = new ArrayList<>();
+
+        withSweeper(timeout -> connections.add(pool.getActiveConnections()), PausedDownloadTest::downloadMissingFile);
+
+        assertThat(connections).containsExactly(0);
+    }
+
+    @Test
+    void oneTransactionAtATimeWaitsForTheTrash() throws Exception {
+        Runnable download = () -> new TransactionTemplate(new JpaTransactionManager(unit.getObject()))
+                .executeWithoutResult(status -> downloadMissingFile());
+        List<Boolean> waits = new ArrayList<>();
+
+        withSweeper(
+                timeout -> {
+                    waits.add(!timeout.isZero());
+                    if (waits.size() == 1) {
+                        download.run();
+                    }
+                },
+                () -> {
+                    download.run();
+                    download.run();
+                });
+
+        assertThat(waits).containsExactly(true, false, true);
     }
 
     @Test
