@@ -37,6 +37,8 @@ import java.util.function.Predicate;
  * </pre>
  */
 record ErasureOrder(FileInfo file) {
+    private static final String FOLDER = "/erase/";
+    private static final String PREFIX = "prefix";
     private static final String TARGET = "target";
     private static final String QUERY = "query";
     private static final String BUCKET = "bucket";
@@ -83,7 +85,7 @@ record ErasureOrder(FileInfo file) {
         TrashBucket.prepare(settings.cluster(), path);
         PutOptions options = PutOptions.ifAbsent()
                 .withNotes(sources.addTo(Notes.NONE)
-                        .with("prefix", path.prefix())
+                        .with(PREFIX, path.prefix())
                         .with(TARGET, target)
                         .with(QUERY, query)
                         .with(BUCKET, creationOfBucket(settings)));
@@ -99,10 +101,14 @@ record ErasureOrder(FileInfo file) {
         }
     }
 
+    /** Includes the orders from before the path was widened or narrowed. */
     static List<ErasureOrder> all(SweepSettings settings) throws KeplerException {
-        return StoredKeys.list(trash(settings), folder(settings)).stream()
+        UploadPath path = settings.path();
+        return StoredKeys.list(trash(settings), UploadPath.STATES).stream()
+                .filter(file -> file.key().contains(FOLDER))
                 .map(ErasureOrder::new)
                 .filter(order -> !order.target().isEmpty())
+                .filter(order -> new UploadPath(path.bucket(), order.note(PREFIX)).overlaps(path))
                 .toList();
     }
 
@@ -121,9 +127,14 @@ record ErasureOrder(FileInfo file) {
         return !note(BUCKET).equals(now.ofBucket) && !file.modifiedAt().isBefore(now.ofTrash);
     }
 
-    /** Another query may lack a table whose rows the application has kept, unless it reads all that the query of the order did. */
+    /**
+     * Another query may lack a table whose rows the application has kept, unless it reads all that the query of the order did. A sweep also
+     * ignores the keys outside its path.
+     */
     boolean isOfQuery(SweepSettings settings) {
-        return note(QUERY).equals(settings.queryHash()) || settings.sources().includes(KeySources.in(file.notes()));
+        return settings.path().covers(target())
+                && (note(QUERY).equals(settings.queryHash())
+                        || settings.sources().includes(KeySources.in(file.notes())));
     }
 
     private String note(String name) {
@@ -131,7 +142,7 @@ record ErasureOrder(FileInfo file) {
     }
 
     private static String folder(SweepSettings settings) {
-        return settings.path().stateKey() + "/erase/";
+        return settings.path().stateKey() + FOLDER;
     }
 
     private static Bucket trash(SweepSettings settings) {

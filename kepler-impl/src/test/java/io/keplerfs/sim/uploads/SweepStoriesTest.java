@@ -1,6 +1,5 @@
 package io.keplerfs.sim.uploads;
 
-import java.sql.SQLTransientConnectionException;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.time.Duration.ofMinutes;
 import static java.time.Duration.ofSeconds;
@@ -34,6 +33,7 @@ import io.keplerfs.sim.whole.WholeNode;
 import io.keplerfs.sim.whole.World;
 import io.keplerfs.values.VersionId;
 import java.sql.SQLException;
+import java.sql.SQLTransientConnectionException;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -589,6 +589,35 @@ class SweepStoriesTest {
     }
 
     /** The query still returns the key of a row that a soft delete has hidden. */
+    @Test
+    void aWiderPathCompletesTheErasuresOfTheFormerOne() {
+        oldRows("in/4/photo", "in/5/photo");
+        name("other", "in/5/photo");
+        call(() -> newSweeper(PATH + "in/").erase("documents/in/4/"));
+
+        assertThat(call(sweeper::sweep).openErasures()).isOne();
+        world.pass(AFTER.multipliedBy(3));
+        call(sweeper::sweep);
+        SweepReport report = secondPass();
+
+        assertThat(report.erasedKeys()).containsExactly("documents/in/4/photo");
+        assertThat(report.openErasures()).isZero();
+    }
+
+    @Test
+    void aNarrowerPathReportsTheErasuresOutsideItAndErasesNothingThere() {
+        oldRows("in/5/photo", "out/4/photo");
+        name("other", "in/5/photo");
+        call(() -> sweeper.erase("documents/out/4/"));
+        world.pass(AFTER.multipliedBy(3));
+
+        SweepReport report = call(newSweeper(PATH + "in/")::sweep);
+
+        assertThat(report.unconfirmedErasures()).containsExactly("documents/out/4/");
+        assertThat(report.openErasures()).isOne();
+        assertThat(in(trash)).containsExactly("out/4/photo");
+    }
+
     @Test
     void anErasureStaysOpenUntilTheRowsHaveGoneAndItIsRepeated() {
         oldRows("4/photo");
