@@ -304,6 +304,17 @@ class SdkRetriesTest {
         assertDone(untag.get());
     }
 
+    /** A backup has no uploads. The id of a call does not depend on the upload, so an aborted one can stand for the lost one. */
+    @Test
+    void theRetryOfACompletionWhoseUploadIsGoneDoesNotDenyTheObject() {
+        TestUpload lost = new TestUpload(file).put(1, new byte[1]);
+        ANN.delete(lost.target()).send().hasStatus(204);
+        send(new TestUpload(file).put(1, new byte[1]).completion(), call, 1).isOk();
+
+        send(lost.completion(), call, 2).isError(S3Error.INTERNAL_ERROR);
+        send(lost.completion(), UUID.randomUUID(), 2).isError(S3Error.NO_SUCH_UPLOAD);
+    }
+
     @Test
     void aCompletionThatWasRefusedForAPartStaysRefused() {
         TestUpload upload = new TestUpload(file).put(1, new byte[1]);

@@ -55,10 +55,19 @@ public final class MultipartCompletion {
     }
 
     public static void serve(Call call) {
-        call.then(MultipartUpload.find(call), upload -> {
+        call.then(findForAttempt(call), upload -> {
             MultipartCompletion completion = new MultipartCompletion(call, upload);
             call.body().xml("CompleteMultipartUpload", document -> completion.answer(ChosenParts.of(document)));
         });
+    }
+
+    /** A backup has no uploads. So after a restore, only the object can tell whether an earlier attempt has completed one. */
+    private static CompletableFuture<MultipartUpload> findForAttempt(Call call) {
+        return call.onEventLoop(MultipartUpload.find(call))
+                .exceptionallyCompose(failure -> CompletionFailures.unwrap(failure) instanceof S3Exception missing
+                                && Invocation.mayBeRetry(call.request())
+                        ? invocationOf(call).fail(missing)
+                        : failedFuture(failure));
     }
 
     private void answer(ChosenParts chosen) {
@@ -85,11 +94,11 @@ public final class MultipartCompletion {
     private CompletableFuture<FileInfo> refuse(Throwable failure) {
         return CompletionFailures.unwrap(failure) instanceof S3Exception refusal
                         && (refusal.error() == S3Error.INVALID_PART || refusal.error() == S3Error.ENTITY_TOO_SMALL)
-                ? invocation().fail(refusal)
+                ? invocationOf(call).fail(refusal)
                 : failedFuture(explain(failure));
     }
 
-    private Invocation invocation() {
+    private static Invocation invocationOf(Call call) {
         return Invocation.of(call, "completion");
     }
 
@@ -107,7 +116,7 @@ public final class MultipartCompletion {
                 .addChecksumTo(upload.notesOfObject(), checksum)
                 .withTag(chosen.etag().orElseThrow());
         List<PartChoice> choices = parts.stream().map(PartInfo::choice).toList();
-        Invocation invocation = invocation();
+        Invocation invocation = invocationOf(call);
         return invocation
                 .namedAsKept(conditions.withNotes(notes))
                 .thenCompose(options -> RepeatedWrite.put(
