@@ -27,6 +27,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Function;
 import java.util.function.Predicate;
@@ -112,14 +113,30 @@ public record MoveProtocol(MoveSteps steps) {
         PutOptions options = progress == Progress.REPEATED
                 ? claim.condition().retryOf(claim.id())
                 : claim.condition().withVersion(claim.id());
+        AtomicBoolean isAcknowledged = new AtomicBoolean();
         return (progress == Progress.CLAIMED ? completedFuture(true) : isStillOn(claim))
-                .thenCompose(isOn -> isOn ? copyAsMover(claim, claimed, options) : giveUp(claim, claimed))
-                .thenCompose(state -> state.hasArrived() ? act(state, claim, claimed, true) : completedFuture(state))
+                .thenCompose(isOn -> isOn
+                        ? copyAsMover(claim, claimed, options, () -> isAcknowledged.set(true))
+                        : giveUp(claim, claimed))
+                .thenCompose(state -> {
+                    if (state == COPIED && !isAcknowledged.get()) {
+                        return confirmByDelete(claim);
+                    }
+                    return state.hasArrived() ? act(state, claim, claimed, true) : completedFuture(state);
+                })
                 .thenApply(state -> state == COPIED)
                 .exceptionallyCompose(onOutcome(failure -> failedFuture(
                         isOutage(failure) || failure instanceof IndeterminateException
                                 ? unfinished(claim, failure)
                                 : failure)));
+    }
+
+    /** A read also shows a copy that still waits for the backup. The delete of the source waits for that copy, so it must succeed. */
+    private CompletableFuture<MoveState> confirmByDelete(MoveClaim claim) {
+        return deleteSource(claim)
+                .thenApply(deleted -> COPIED)
+                .exceptionallyCompose(onOutcome(left ->
+                        failedFuture(new IndeterminateException(String.valueOf(left.getMessage()), claim.id(), left))));
     }
 
     /** Full disks are no outage: they refuse the copy as a quota does, and take the release of its claim. */
@@ -137,8 +154,9 @@ public record MoveProtocol(MoveSteps steps) {
     }
 
     /** Releases the claim if no copy exists, or will. */
-    private CompletableFuture<MoveState> copyAsMover(MoveClaim claim, FileInfo claimed, PutOptions options) {
-        return copyInTurn(claim, options, 1, Optional.empty())
+    private CompletableFuture<MoveState> copyAsMover(
+            MoveClaim claim, FileInfo claimed, PutOptions options, Runnable acknowledged) {
+        return copyInTurn(claim, options, 1, Optional.empty(), acknowledged)
                 .thenCompose(state -> switch (state) {
                     case COPIED -> completedFuture(COPIED);
                     case PENDING -> releaseUnlessArrived(claim, claimed);
@@ -262,7 +280,7 @@ public record MoveProtocol(MoveSteps steps) {
     }
 
     private CompletableFuture<MoveState> help(MoveClaim claim, FileInfo claimed, PutOptions condition) {
-        return copyInTurn(claim, condition.retryOf(claim.id()), 1, Optional.empty())
+        return copyInTurn(claim, condition.retryOf(claim.id()), 1, Optional.empty(), () -> {})
                 .thenApply(state -> new Helped(state, false))
                 .exceptionallyCompose(onOutcome(failure -> stateOf(claim)
                         .thenApply(state -> new Helped(
@@ -342,11 +360,17 @@ public record MoveProtocol(MoveSteps steps) {
      * the target was free before and after a refusal, the id is ruled out, and the claim is {@code BLOCKED} for good.
      *
      * @param free the notes of the target, if it was free before this attempt. A claim that came and went has changed them
+     * @param acknowledged runs if a valid copy returns normally
      */
     private CompletableFuture<MoveState> copyInTurn(
-            MoveClaim claim, PutOptions options, int attempt, Optional<Notes> free) {
+            MoveClaim claim, PutOptions options, int attempt, Optional<Notes> free, Runnable acknowledged) {
         return steps.untilKnown(options, sent -> copy(claim, sent))
-                .thenApply(isCopied -> isCopied ? COPIED : PENDING)
+                .thenApply(isCopied -> {
+                    if (isCopied) {
+                        acknowledged.run();
+                    }
+                    return isCopied ? COPIED : PENDING;
+                })
                 .exceptionallyCompose(onOutcome(failure -> {
                     if (!(failure instanceof PreconditionFailedException)
                             || (claim.createsTarget() && !options.isRetry())
@@ -368,7 +392,8 @@ public record MoveProtocol(MoveSteps steps) {
                                         : clearWay(claim, target, new LinkedHashMap<>()))
                                 .thenCompose(isClear -> isClear ? isStillOn(claim) : completedFuture(false))
                                 .thenCompose(goesOn -> goesOn
-                                        ? copyInTurn(claim, options.retryOf(claim.id()), attempt + 1, freeNow)
+                                        ? copyInTurn(
+                                                claim, options.retryOf(claim.id()), attempt + 1, freeNow, acknowledged)
                                         : failedFuture(failure));
                     });
                 }));

@@ -18,10 +18,13 @@ import java.util.function.Consumer;
  * nobody else would. It needs the original version ids. Thread-safe.
  */
 final class UnfinishedMoves {
+    /** @param isClaimed whether the source has the claim. Otherwise only the copy tells of the move */
+    private record Move(MoveClaim claim, boolean isClaimed) {}
+
     private final Instant recentAfter;
 
     /** By the id of the copy. */
-    private final Map<String, MoveClaim> moves = new ConcurrentSkipListMap<>();
+    private final Map<String, Move> moves = new ConcurrentSkipListMap<>();
 
     /** @param recentAfter the backup has the claim or the delete of each source whose move began before this time */
     UnfinishedMoves(Instant recentAfter) {
@@ -33,7 +36,11 @@ final class UnfinishedMoves {
         MoveClaim.in(notes).filter(MoveClaim::isOpen).ifPresent(claim -> {
             boolean isSource = claim.source().equals(stamp.id());
             if (isSource || isRecentCopy(claim, stamp)) {
-                claim.withPrefixOf(key, isSource).ifPresent(move -> moves.put(claim.id().toString(), move));
+                claim.withPrefixOf(key, isSource)
+                        .ifPresent(whole -> moves.merge(
+                                claim.id().toString(),
+                                new Move(whole, isSource),
+                                (one, other) -> one.isClaimed ? one : other));
             }
         });
     }
@@ -48,13 +55,17 @@ final class UnfinishedMoves {
     /** Call it when all files are restored. The listener gets the key of each source that this pass or an earlier one may have deleted. */
     void complete(Bucket bucket, FileWalk walk, Consumer<String> deleted) {
         moves.forEach((copy, move) -> walk.submit(
-                move.sourceKey(),
+                move.claim.sourceKey(),
                 () -> {
-                    String source = move.source().toString();
-                    if (has(bucket, move.targetKey(), copy)) {
-                        deleted.accept(move.sourceKey());
-                        if (has(bucket, move.sourceKey(), source)) {
-                            bucket.delete(move.sourceKey(), DeleteOptions.ifMatch(source));
+                    String key = move.claim.sourceKey();
+                    String source = move.claim.source().toString();
+                    if (find(bucket, move.claim.targetKey(), copy).isPresent()) {
+                        deleted.accept(key);
+                        // A user can bring a versioned source back, even if versioning was suspended for its copy.
+                        if (find(bucket, key, source)
+                                .filter(file -> move.isClaimed || !file.versioned())
+                                .isPresent()) {
+                            bucket.delete(key, DeleteOptions.ifMatch(source));
                         }
                     }
                     return Optional.empty();
@@ -62,7 +73,7 @@ final class UnfinishedMoves {
                 false));
     }
 
-    private static boolean has(Bucket bucket, String key, String etag) throws IOException {
-        return bucket.find(key).map(FileInfo::etag).equals(Optional.of(etag));
+    private static Optional<FileInfo> find(Bucket bucket, String key, String etag) throws IOException {
+        return bucket.find(key).filter(file -> file.etag().equals(etag));
     }
 }

@@ -16,19 +16,28 @@ import io.keplerfs.NotFoundException;
 import io.keplerfs.PreconditionFailedException;
 import io.keplerfs.PutOptions;
 import io.keplerfs.UnavailableException;
+import io.keplerfs.Versions;
+import io.keplerfs.admin.EventFilter;
 import io.keplerfs.backup.Sites;
 import io.keplerfs.backup.mirror.KeplerSite;
 import io.keplerfs.backup.site.Origin;
 import io.keplerfs.backup.site.VersionList;
 import io.keplerfs.backup.site.VersionStamp;
+import io.keplerfs.base.async.ClientRequest;
+import io.keplerfs.base.async.Patience;
+import io.keplerfs.base.notes.FollowRule;
 import io.keplerfs.cluster.view.View;
 import io.keplerfs.follow.feed.SystemBucket;
+import io.keplerfs.inner.BlockingSteps;
+import io.keplerfs.inner.MoveClaim;
+import io.keplerfs.inner.MoveProtocol;
 import io.keplerfs.restore.StateDate;
 import io.keplerfs.sim.platform.PlatformPlan.Step;
 import io.keplerfs.sim.whole.SimFollowers;
 import io.keplerfs.sim.whole.World;
 import io.keplerfs.text.S3Notes;
 import io.keplerfs.values.VersionId;
+import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -223,6 +232,108 @@ class BackupGapsTest {
             assertThat(keys).containsExactly("new-b", "done-a", "done-b");
             run.world.pass(Duration.ofSeconds(10));
             assertThat(hasCopy(run, "new-a")).isFalse();
+        });
+    }
+
+    @Test
+    void aMoveInSingleStepsDoesNotSucceedWhileTheBackupLacksItsCopy() {
+        play(withBackup(false), run -> {
+            done(run, bucket -> bucket.putAsync("job", new byte[1]));
+            run.offsite().unwritable.add("finished");
+            BlockingSteps.Repeater once = new BlockingSteps.Repeater() {
+                @Override
+                public <T> T untilKnown(PutOptions options, Function<PutOptions, CompletableFuture<T>> write)
+                        throws IOException {
+                    return BlockingSteps.resultOf(write.apply(options));
+                }
+            };
+
+            Throwable failure = new CatalogScenes(run).askAsApplication(cluster -> {
+                Bucket bucket = cluster.bucket(World.BUCKET);
+                FileInfo source = bucket.find("job").orElseThrow();
+                long millis = source.version().notBeforeMillis().orElseThrow();
+                MoveClaim claim = new MoveClaim(
+                        true, "job", source.version(), "finished", VersionId.NONE, VersionId.notBefore(millis, 1));
+                MoveProtocol moves =
+                        new MoveProtocol(new BlockingSteps(bucket, () -> Instant.ofEpochMilli(millis), once));
+                return moves.claimAndFinish(claim, source, source.notes())
+                        .handle((moved, thrown) ->
+                                thrown == null ? new AssertionError("moved: " + moved) : thrown.getCause())
+                        .join();
+            });
+
+            assertThat(hasCopy(run, "finished")).isFalse();
+            assertThat(failure).isInstanceOf(IndeterminateException.class).hasMessageContaining("is unfinished");
+            run.offsite().unwritable.clear();
+        });
+    }
+
+    @Test
+    void aRestoreKeepsTheSourceOfAMoveThatWasBroughtBack() {
+        play(withBackup(false), run -> {
+            CatalogScenes scenes = new CatalogScenes(run);
+            scenes.ask(cluster -> {
+                cluster.changeBucket(World.BUCKET, now -> now.withVersioning(BucketSettings.Versioning.ON));
+                cluster.bucket(World.BUCKET).put("first", new byte[1]);
+                return cluster.changeBucket(
+                        World.BUCKET, now -> now.withVersioning(BucketSettings.Versioning.SUSPENDED));
+            });
+            done(run, bucket -> SavedWritesTest.move(bucket, "first", "second"));
+            scenes.ask(cluster -> {
+                Versions versions = cluster.bucket(World.BUCKET).versions();
+                FileInfo marker = versions.list("first").iterator().next().file();
+                return versions.delete("first", marker.version(), DeleteOptions.defaults());
+            });
+
+            new BackupScenes(run).recreate(run.platform.wanted());
+
+            done(run, bucket -> bucket.getAsync("first"));
+            done(run, bucket -> bucket.getAsync("second"));
+        });
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void aRestoredWebhookHasLostItsPlaceInTheFeed(boolean isPaused) {
+        PlatformPlan plan = withBackup(false);
+        plan.hasReceiver = true;
+        play(plan, run -> {
+            CatalogScenes scenes = new CatalogScenes(run);
+            String target = InstanceBackup.RECEIVER.name();
+            scenes.ask(cluster -> cluster.admin().mirrors().addWebhook(World.BUCKET, target, List.of(EventFilter.ALL)));
+            if (isPaused) {
+                scenes.ask(cluster -> cluster.admin().mirrors().pause(World.BUCKET, target));
+            }
+            run.world.pass(CatalogScenes.SAVED_WITHIN);
+
+            new BackupScenes(run).recreate(run.platform.wanted());
+
+            FollowRule rule = scenes.ask(
+                    cluster -> FollowRule.in(cluster.bucketInfo(World.BUCKET).settings(), target)
+                            .orElseThrow());
+            assertThat(rule.paused()).isEqualTo(isPaused);
+            assertThat(failureOf(run, any(run), bucket -> bucket.changePageAsync(rule.from())))
+                    .containsInstanceOf(PreconditionFailedException.class);
+        });
+    }
+
+    @Test
+    void theRepeatedBeginOfAnUploadFromBeforeARestoreIsIndeterminate() {
+        play(withBackup(false), run -> {
+            VersionId id = new CatalogScenes(run)
+                    .ask(cluster -> cluster.bucket(World.BUCKET)
+                            .put("other", new byte[1])
+                            .version());
+            new BackupScenes(run).recreate(run.platform.wanted());
+
+            Optional<Throwable> failure = run.world.failureOf(any(run).serve(cluster -> Patience.ENDLESS
+                    .withRequest(Optional.of(ClientRequest.ofAttempt(id, true)))
+                    .bind(cluster)
+                    .bucket(World.BUCKET)
+                    .partUploads()
+                    .beginAsync("large", Optional.empty(), PutOptions.defaults())));
+
+            assertThat(failure).containsInstanceOf(IndeterminateException.class);
         });
     }
 

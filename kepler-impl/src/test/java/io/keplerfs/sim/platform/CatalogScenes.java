@@ -20,6 +20,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
 
 /** Plays the scenes in which the catalog, the lineage and the lease of a backup matter. It lets time pass, and gives no order. */
 final class CatalogScenes {
@@ -46,6 +47,14 @@ final class CatalogScenes {
     <T> T ask(Offsite.Call<T> call) {
         Instance instance = platform.wanted().get(0);
         SimThreads.Work<T> work = () -> call.on(world.threads.blocking(instance.cluster()));
+        return instance.await(world.threads.start(instance.life(), work));
+    }
+
+    /** As {@link #ask}, for calls that wait for the backup. */
+    <T> T askAsApplication(Offsite.Call<T> call) {
+        Instance instance = platform.wanted().get(0);
+        KeplerCluster application = instance.await(instance.serve(CompletableFuture::completedFuture));
+        SimThreads.Work<T> work = () -> call.on(world.threads.blocking(application));
         return instance.await(world.threads.start(instance.life(), work));
     }
 

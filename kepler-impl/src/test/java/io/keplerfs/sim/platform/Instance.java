@@ -92,6 +92,9 @@ final class Instance extends WholeNode {
         } else {
             settings.disks(run.plan.disks()).expectedNodes(run.plan.expectedNodes);
         }
+        if (run.plan.statesExpectedNodes) {
+            settings.expectedNodes(run.plan.expectedNodes);
+        }
         if (run.plan.onlyLeaves) {
             settings.onShutdown(OnShutdown.LEAVE);
         }
@@ -131,7 +134,9 @@ final class Instance extends WholeNode {
 
     @Override
     protected NodeTargets targets() {
-        return hasBackup ? InstanceBackup.targetsOf(backupSettings, run.platform.restoreWithout) : NodeTargets.NONE;
+        return hasBackup
+                ? InstanceBackup.targetsOf(backupSettings, run.platform.restoreWithout, run.plan.hasReceiver)
+                : NodeTargets.NONE;
     }
 
     @Override

@@ -54,6 +54,9 @@ final class InstanceBackup {
     private static final Target OF_PRODUCTION =
             Target.kepler("production", "http://offsite:3000", "key", "secret").withBucket(World.BUCKET);
 
+    static final Target RECEIVER =
+            Target.webhook("receiver", "http://receiver/events", "a long secret of the receiver");
+
     private final World world;
     private final Offsite offsite;
     private final Instance instance;
@@ -76,7 +79,7 @@ final class InstanceBackup {
         followers.awaited = Optional.of(parts.mirroring().awaitedAt(Offsite.TARGET.name()));
     }
 
-    static NodeTargets targetsOf(Settings settings, List<String> restoreWithout) {
+    static NodeTargets targetsOf(Settings settings, List<String> restoreWithout, boolean hasReceiver) {
         BackupPlan plan = new BackupPlan(
                 List.of(World.BUCKET),
                 settings.bucketAtTarget.map(Offsite.TARGET::withBucket),
@@ -84,8 +87,11 @@ final class InstanceBackup {
                 restoreWithout,
                 "shop",
                 () -> new Keyring(settings.secrets));
+        Target offsite = plan.backup().orElse(Offsite.TARGET);
         return new NodeTargets(
-                Map.of(Offsite.TARGET.name(), plan.backup().orElse(Offsite.TARGET)),
+                hasReceiver
+                        ? Map.of(offsite.name(), offsite, RECEIVER.name(), RECEIVER)
+                        : Map.of(offsite.name(), offsite),
                 MirrorAdmin.Trials.NONE,
                 Optional.of(plan));
     }

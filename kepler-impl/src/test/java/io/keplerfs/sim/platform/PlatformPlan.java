@@ -63,8 +63,14 @@ final class PlatformPlan {
     /** Whether the application states the true kind of its disks. Otherwise it states lasting ones, and the expected nodes. */
     boolean statesDisks;
 
+    /** Whether it states the expected nodes beside the true kind of its disks. */
+    boolean statesExpectedNodes;
+
     /** Whether the application names a target as its backup. */
     boolean hasBackup;
+
+    /** Whether the instances with a backup also know a target for webhooks. Nothing is sent there. */
+    boolean hasReceiver;
 
     /** The field {@code prefix} of that target. */
     String prefix = "";
