@@ -4,14 +4,17 @@ import io.keplerfs.InvalidRequestException;
 import io.keplerfs.KeplerException;
 import io.keplerfs.NotFoundException;
 import io.keplerfs.admin.ClusterAdmin;
+import io.keplerfs.admin.FollowerStatus;
 import io.keplerfs.admin.MirrorOptions;
 import io.keplerfs.backup.config.ClusterConfig;
 import io.keplerfs.backup.config.SavedKeys;
+import io.keplerfs.backup.config.SealedKeys;
 import io.keplerfs.backup.restore.SiteCopy;
 import io.keplerfs.backup.restore.SiteCopy.Layer;
 import io.keplerfs.backup.site.SiteKeys;
 import io.keplerfs.backup.site.StoredPlace;
 import io.keplerfs.base.notes.FollowRule;
+import io.keplerfs.cluster.register.ChangeCursor;
 import io.keplerfs.follow.targets.FollowClock;
 import io.keplerfs.follow.targets.OperatorNeededException;
 import io.keplerfs.follow.targets.TargetLink;
@@ -72,7 +75,7 @@ final class ClusterRestore {
 
     void run(RestoreSources.Found found) throws IOException {
         if (found.adopted().isPresent()) {
-            adopt(found.adopted().get());
+            adopt(found.adopted().get(), found.hasOutdatedCatalog());
         }
         forgetEarlierRequests();
         store(record);
@@ -111,14 +114,25 @@ final class ClusterRestore {
     }
 
     /** It comes before the files, so that no other cluster writes or restores the backup meanwhile. */
-    private void adopt(BackupHome.Seen backup) throws IOException {
+    private void adopt(BackupHome.Seen backup, boolean isOutdated) throws IOException {
         SavedKeys keys = backup.catalog()
                 .keys()
                 .open(plan.secrets().get())
                 .orElseThrow(() -> new OperatorNeededException("no secret of this cluster opens the access keys in "
                         + SiteKeys.CATALOG + ". Put the previous version of that object back"));
+        Catalog catalog = backup.catalog();
+        if (isOutdated && !keys.keys().isEmpty()) {
+            log.warn(
+                    "no access key is restored, because an earlier release has run since the backup saved them, and may have"
+                            + " removed some. Create the keys again. The buckets outside the root are from before that release too");
+            keys = new SavedKeys(List.of(), keys.removedIds());
+            catalog = catalog.provedBy(
+                    catalog.ownerTags(),
+                    SealedKeys.of(
+                            keys, plan.secrets().get(), backup.home().link().random()));
+        }
         var unused =
-                CatalogUpdate.of(plan, environment, own).adopt(backup.home().root(), backup.catalog(), backup.etag());
+                CatalogUpdate.of(plan, environment, own).adopt(backup.home().root(), catalog, backup.etag());
         keys.restoreInto(environment.cluster());
     }
 
@@ -153,6 +167,7 @@ final class ClusterRestore {
         if (!saved.target().equals(backup.name())) {
             try {
                 ClusterAdmin.of(environment.cluster()).mirrors().importRule(bucket, saved.target(), saved.rule());
+                stopIfWebhook(bucket, saved.target());
             } catch (NotFoundException | InvalidRequestException unfit) {
                 log.warn(
                         "the {} of {} to {} is not restored: {}",
@@ -169,6 +184,22 @@ final class ClusterRestore {
                     .changeBucket(
                             bucket, now -> FollowRule.in(now, backup.name()).isPresent() ? now : mirror.addTo(now));
         }
+    }
+
+    /** The backup does not know which events the former cluster had yet to send, so the operator chooses how to go on. */
+    private void stopIfWebhook(String bucket, String target) throws KeplerException {
+        Optional<String> lost = Optional.of(ChangeCursor.ofLostCluster().toText(bucket));
+        environment
+                .cluster()
+                .changeBucket(
+                        bucket,
+                        now -> FollowRule.in(now, target)
+                                .filter(rule -> rule.kind() == FollowerStatus.Kind.WEBHOOK)
+                                .map(rule -> {
+                                    FollowRule restarted = rule.restart(clock.clusterMillis(), lost);
+                                    return (rule.paused() ? restarted.pause() : restarted).addTo(now);
+                                })
+                                .orElse(now));
     }
 
     private void restore(String bucket, RestoreSources.Copies copies, Layer layer) throws IOException {

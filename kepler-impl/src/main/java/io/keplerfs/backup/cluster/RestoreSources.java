@@ -48,7 +48,14 @@ record RestoreSources(BackupPlan plan, BackupEnvironment environment, OwnCluster
     record Source(Catalog.Entry entry, Copies copies, Optional<Copies> base) {}
 
     /** @param adopted the catalog of the cluster's own backup. Empty if the files come only from {@code restoreFrom} */
-    record Found(Map<String, Source> buckets, Optional<Seen> adopted) {}
+    record Found(Map<String, Source> buckets, Optional<Seen> adopted) {
+        /** Whether the cluster has gone back to a release that writes no catalog. */
+        boolean hasOutdatedCatalog() {
+            return buckets.values().stream()
+                    .flatMap(source -> source.copies.claim.stream())
+                    .anyMatch(SiteClaim::bypassesCatalog);
+        }
+    }
 
     private interface Search<T> {
         T run(Optional<TargetLink> backup, Optional<TargetLink> restoreFrom) throws IOException;

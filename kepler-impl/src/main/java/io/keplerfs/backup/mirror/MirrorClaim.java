@@ -40,7 +40,7 @@ import java.util.Optional;
  * <pre>
  * {"format":1,"bucket":"photos","createdAt":1767225600000,"run":"00c0ffee00c0ffee","step":7,"serial":3,"forcedEpoch":0,
  *  "complete":true,"firstCompleteAt":1767225660000,"failedKeys":false,"indexSince":1767225660000,
- *  "owners":["5f0c..."],"settings":{"versioning":"on","holds":false,"notes":{}}}
+ *  "owners":["5f0c..."],"keepsCatalog":true,"settings":{"versioning":"on","holds":false,"notes":{}}}
  * </pre>
  *
  * <p>{@code complete} says that a pass over all files has ended. Without {@code indexSince}, readers ignore the index
@@ -51,6 +51,7 @@ import java.util.Optional;
  * @param serial counts the claims that the source has written
  * @param forcedEpoch the last view that an operator had forced in the source, 0 for none
  * @param ownerTags of the cluster that has this target as its {@code backup}, see {@link BackupOwner}. Earlier releases ignore and drop them
+ * @param keepsCatalog whether that cluster also writes the catalog. 0.1.0-M8 does not, and drops this field
  */
 public record MirrorClaim(
         String bucket,
@@ -60,7 +61,8 @@ public record MirrorClaim(
         long serial,
         long forcedEpoch,
         Coverage coverage,
-        List<String> ownerTags) {
+        List<String> ownerTags,
+        boolean keepsCatalog) {
     public MirrorClaim(
             String bucket,
             long createdMillis,
@@ -69,7 +71,7 @@ public record MirrorClaim(
             long serial,
             long forcedEpoch,
             Coverage coverage) {
-        this(bucket, createdMillis, settings, mark, serial, forcedEpoch, coverage, List.of());
+        this(bucket, createdMillis, settings, mark, serial, forcedEpoch, coverage, List.of(), false);
     }
 
     /**
@@ -149,9 +151,11 @@ public record MirrorClaim(
                 json.field("failedKeys", of -> of.coverage.hasFailedKeys, BOOLEAN),
                 json.fieldUnless(0L, "indexSince", of -> of.coverage.indexSinceMillis, LONG));
         List<String> ownerTags = json.fieldUnless(List.of(), "owners", MirrorClaim::ownerTags, TEXT.list());
+        boolean keepsCatalog = json.fieldUnless(false, "keepsCatalog", MirrorClaim::keepsCatalog, BOOLEAN);
         BucketSettings settings =
                 json.field("settings", MirrorClaim::settings, Codec.ofTree(NotesJson::of, NotesJson::settings));
-        return new MirrorClaim(bucket, createdMillis, settings, mark, serial, forcedEpoch, coverage, ownerTags);
+        return new MirrorClaim(
+                bucket, createdMillis, settings, mark, serial, forcedEpoch, coverage, ownerTags, keepsCatalog);
     }
 
     /** @param seen the claim that it replaces */
@@ -174,11 +178,13 @@ public record MirrorClaim(
     }
 
     public MirrorClaim withSettings(BucketSettings others) {
-        return new MirrorClaim(bucket, createdMillis, others, mark, serial, forcedEpoch, coverage, ownerTags);
+        return new MirrorClaim(
+                bucket, createdMillis, others, mark, serial, forcedEpoch, coverage, ownerTags, keepsCatalog);
     }
 
     public MirrorClaim ownedBy(List<String> tags) {
-        return new MirrorClaim(bucket, createdMillis, settings, mark, serial, forcedEpoch, coverage, tags);
+        return new MirrorClaim(
+                bucket, createdMillis, settings, mark, serial, forcedEpoch, coverage, tags, !tags.isEmpty());
     }
 
     public SettingsRisk riskFor(BucketInfo other) {

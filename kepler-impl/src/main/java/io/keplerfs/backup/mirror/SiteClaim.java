@@ -50,6 +50,11 @@ public final class SiteClaim {
         return !Collections.disjoint(claim.ownerTags(), ownerTags);
     }
 
+    /** Whether 0.1.0-M8 has written it for its setting {@code backup}. That release leaves the catalog as it is. */
+    public boolean bypassesCatalog() {
+        return !claim.ownerTags().isEmpty() && !claim.keepsCatalog();
+    }
+
     /** Whether a mirror of this very cluster has written it, also for a bucket that is gone. */
     public boolean isWrittenBy(KeplerCluster cluster, Target target) throws IOException {
         return MirrorRuns.Stored.in(cluster, claim.bucket(), target.name())

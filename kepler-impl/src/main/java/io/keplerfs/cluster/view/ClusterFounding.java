@@ -81,6 +81,11 @@ public final class ClusterFounding implements ClusterEntry {
             return false;
         }
 
+        /** Whether a new cluster would take the files of a former one from its backup. */
+        default boolean restoresBackup() {
+            return false;
+        }
+
         /** Completes with whether the registry has chosen this node. It may never complete. */
         default CompletableFuture<Boolean> claim() {
             return CompletableFuture.completedFuture(true);
@@ -275,7 +280,11 @@ public final class ClusterFounding implements ClusterEntry {
         String refusing = addresses(seeds, Membership.Seed::refuses);
         String silent = addresses(seeds, seed -> seed.node().isEmpty());
         // The vote of this node alone would elect it, although the only owner may just be restarting.
-        boolean awaitsOwner = rules.registry().isPresent() && rules.expectedNodes() == 1 && !silent.isEmpty();
+        // A cluster of 0.1.0-M8 has no lease at its backup, so only its entries tell that it runs.
+        boolean awaitsOwner = !silent.isEmpty()
+                && rules.registry()
+                        .filter(registry -> rules.expectedNodes() == 1 || registry.restoresBackup())
+                        .isPresent();
         if (!refusing.isEmpty()) {
             progress = refusal(refusing);
         } else if (restore.isPresent()) {

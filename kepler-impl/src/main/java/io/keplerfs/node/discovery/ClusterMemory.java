@@ -184,6 +184,11 @@ final class ClusterMemory implements SeedHistory.Node, ClusterFounding.Registry,
     }
 
     @Override
+    public boolean restoresBackup() {
+        return succession.isPresent() && !withFiles().isEmpty();
+    }
+
+    @Override
     public CompletableFuture<Boolean> claim() {
         return history.claimBootstrap();
     }

@@ -48,6 +48,7 @@ class MirrorFormatsTest {
         String sample = """
                 {"format":1,"bucket":"photos","createdAt":1,"run":"00c0ffee00c0ffee","step":7,"serial":3,"forcedEpoch":0,\
                 "complete":false,"firstCompleteAt":0,"failedKeys":false,"owners":["9b22667f9d6bca43b39c592f94a8742e"],\
+                "keepsCatalog":true,\
                 "settings":{"versioning":"on","holds":false,"notes":{}}}""";
         BackupPlan plan = new BackupPlan(
                 List.of("photos"),
@@ -61,6 +62,10 @@ class MirrorFormatsTest {
 
         assertThat(MirrorClaim.parse(sample)).contains(claim);
         assertThat(claim.toJson()).isEqualTo(sample);
+        MirrorClaim ofLastRelease =
+                MirrorClaim.parse(sample.replace("\"keepsCatalog\":true,", "")).orElseThrow();
+        assertThat(ofLastRelease.ownerTags()).isEqualTo(plan.ownerTags());
+        assertThat(ofLastRelease.keepsCatalog()).isFalse();
     }
 
     @Test

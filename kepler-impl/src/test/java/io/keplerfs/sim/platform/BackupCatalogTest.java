@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.keplerfs.Bucket;
 import io.keplerfs.DeleteOptions;
+import io.keplerfs.FileInfo;
 import io.keplerfs.FileVersion;
 import io.keplerfs.KeplerCluster;
 import io.keplerfs.ListOptions;
@@ -12,6 +13,9 @@ import io.keplerfs.admin.AccessKeys;
 import io.keplerfs.admin.FollowerStatus;
 import io.keplerfs.admin.MirrorOptions;
 import io.keplerfs.admin.Quota;
+import io.keplerfs.backup.mirror.KeplerSite;
+import io.keplerfs.backup.mirror.MirrorClaim;
+import io.keplerfs.backup.site.Site;
 import io.keplerfs.backup.site.SiteKeys;
 import io.keplerfs.cluster.view.release.Release;
 import io.keplerfs.files.EmbeddedCluster;
@@ -23,6 +27,7 @@ import io.keplerfs.sim.whole.OldFormats;
 import io.keplerfs.sim.whole.World;
 import java.io.IOException;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.BiConsumer;
@@ -297,6 +302,63 @@ class BackupCatalogTest {
             assertThat(run.offsite().requests.stream().skip(requests).filter(Offsite.Request::isWrite))
                     .anyMatch(request -> request.key().equals(SiteKeys.CATALOG))
                     .noneMatch(request -> request.key().equals(old));
+        });
+    }
+
+    @Test
+    void aCatalogFromBeforeTheLastReleaseRanAgainBringsNoKeyBack() {
+        PlatformRun.check(temporary(), run -> {
+            addReportsAndAKey(run);
+            BackupScenes backups = new BackupScenes(run);
+            backups.stopAll(run.platform.wanted());
+            run.offsite().ask(target -> {
+                Site site = new KeplerSite(target, World.BUCKET);
+                MirrorClaim last = MirrorClaim.at(site).orElseThrow();
+                new MirrorClaim(
+                                last.bucket(),
+                                last.createdMillis(),
+                                last.settings(),
+                                last.mark(),
+                                last.serial(),
+                                last.forcedEpoch(),
+                                last.coverage(),
+                                last.ownerTags(),
+                                false)
+                        .write(site, site.stat(SiteKeys.CLAIM, Optional.empty()), Instant.EPOCH);
+                return true;
+            });
+
+            backups.replaceCluster(3);
+
+            assertThat(String.join("\n", new CatalogScenes(run).ask(CatalogScenes::describe)))
+                    .contains("reports/old")
+                    .doesNotContain("reporter");
+        });
+    }
+
+    @Test
+    void noClusterIsFoundedBesideSilentInstancesThatHaveNoLease() {
+        PlatformPlan plan = temporary();
+        plan.statesExpectedNodes = true;
+        PlatformRun.check(plan, run -> {
+            addReportsAndAKey(run);
+            run.traffic.pause();
+            run.judge.beginOutage();
+            run.platform.wanted().forEach(run.platform::loseMachine);
+            run.offsite().ask(target -> {
+                Bucket copies = target.bucket(World.BUCKET);
+                for (FileInfo lease : copies.stream(SiteKeys.LEASES).toList()) {
+                    copies.delete(lease.key());
+                }
+                return true;
+            });
+            BackupScenes backups = new BackupScenes(run);
+
+            List<Instance> next = backups.startEmpty(3);
+            run.world.pass(Duration.ofSeconds(25));
+
+            assertThat(next).allMatch(instance -> instance.lastOwnership().isEmpty());
+            backups.awaitRestore();
         });
     }
 
