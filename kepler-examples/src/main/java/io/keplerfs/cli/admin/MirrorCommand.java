@@ -71,28 +71,30 @@ public final class MirrorCommand extends FollowerCommand {
     int verify(
             @Mixin Names names,
             @Mixin MirrorCopyActions.TargetsFlag targets,
+            @Mixin MirrorCopyActions.TargetBucketFlag place,
             @Option(
                             names = "--bytes",
                             description =
                                     "Also read each copy, and make the checks of a restore: its SHA-256, its MAC, and that the nodes have the encryption keys.")
                     boolean bytes)
             throws IOException {
-        return exitCodeOf(cluster ->
-                copies.verify(cluster, names.bucket, targets.find(names.target, environment()), bytes, output()));
+        return exitCodeOf(cluster -> copies.verify(
+                cluster, names.bucket, place.applyTo(targets.find(names.target, environment())), bytes, output()));
     }
 
     @Command(name = "adopt", description = "After a restore: lets this bucket write to the copy.")
     int adopt(
             @Mixin Names names,
             @Mixin MirrorCopyActions.TargetsFlag targets,
+            @Mixin MirrorCopyActions.TargetBucketFlag place,
             @Option(
                             names = "--force",
                             description =
                                     "Adopt the target even if it has files or stricter settings that the bucket lacks. They are lost.")
                     boolean force)
             throws IOException {
-        return connected(cluster ->
-                copies.adopt(cluster, names.bucket, targets.find(names.target, environment()), force, output()));
+        return connected(cluster -> copies.adopt(
+                cluster, names.bucket, place.applyTo(targets.find(names.target, environment())), force, output()));
     }
 
     @Command(name = "restore", description = "Fetches the files, into a new bucket or one that exists.")

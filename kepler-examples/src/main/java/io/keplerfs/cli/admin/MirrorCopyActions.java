@@ -41,6 +41,7 @@ import java.util.function.Consumer;
 import java.util.function.ToLongFunction;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
 /** The actions of {@code kepler mirror} that talk to the target themselves: verify, adopt and restore. */
@@ -99,6 +100,23 @@ final class MirrorCopyActions {
         }
     }
 
+    static final class TargetBucketFlag {
+        @Option(
+                names = "--target-bucket",
+                paramLabel = "BUCKET",
+                description = "The bucket at the target. Default: the target's field 'bucket', else BUCKET.")
+        private Optional<String> name = Optional.empty();
+
+        Target applyTo(Target target) {
+            return name.map(target::withBucket).orElse(target);
+        }
+
+        /** The option for a command that a message advises. */
+        String repeated() {
+            return name.map(bucket -> " --target-bucket " + bucket).orElse("");
+        }
+    }
+
     static final class RestoreFlags {
         @Option(
                 names = "--to",
@@ -123,11 +141,8 @@ final class MirrorCopyActions {
                 description = "Refuse each copy that has no MAC against tampering. Only encrypted files have one.")
         private boolean requireMac;
 
-        @Option(
-                names = "--target-bucket",
-                paramLabel = "BUCKET",
-                description = "The bucket at the target. Default: the target's field 'bucket', else BUCKET.")
-        private Optional<String> targetBucket = Optional.empty();
+        @Mixin
+        private final TargetBucketFlag targetBucket = new TargetBucketFlag();
 
         @Option(
                 names = "--from",
@@ -266,7 +281,7 @@ final class MirrorCopyActions {
             throws IOException {
         String bucket = path.bucket();
         isDryRun = flags.dryRun;
-        Target target = flags.targetBucket.map(named::withBucket).orElse(named);
+        Target target = flags.targetBucket.applyTo(named);
         try (BackupOutput shown = new BackupOutput(output);
                 InnerCopy copy = flags.chosenIn((InnerCopy) open(cluster, bucket, target))
                         .withProgress(shown::advance)) {
@@ -293,7 +308,7 @@ final class MirrorCopyActions {
                 output.note(
                         "A mirror also copies deletes and overwrites. To undo one, add --to with a time before it.");
             }
-            advise(restored, path, target.name(), targets, output);
+            advise(restored, path, target.name(), targets.repeated() + flags.targetBucket.repeated(), output);
             if (!isDryRun && !path.key().isEmpty()) {
                 warnWithoutMirror(cluster, bucket, NOT_RUNNING, output);
             }
@@ -329,7 +344,7 @@ final class MirrorCopyActions {
     }
 
     /** Says what is at risk after a restore, and what to do next. */
-    private void advise(InnerCopy.Restored restored, FilePath path, String target, TargetsFlag targets, Output output) {
+    private void advise(InnerCopy.Restored restored, FilePath path, String target, String flags, Output output) {
         MirrorCopy.Report report = restored.report();
         String bucket = path.bucket();
         if (report.count(MirrorCopy.Outcome.KEPT) > 0) {
@@ -340,7 +355,7 @@ final class MirrorCopyActions {
             output.note(
                     "This was a dry run, so nothing was changed. It has not read the content of the copies that it would restore.");
         } else if (report.isClean() && path.key().isEmpty()) {
-            output.note("The restore has finished." + nextSteps(restored.role(), bucket, target, targets));
+            output.note("The restore has finished." + nextSteps(restored.role(), bucket, target, flags));
         } else if (report.counts().keySet().stream()
                 .anyMatch(outcome ->
                         outcome.needsALook() && outcome != MirrorCopy.Outcome.KEPT && report.count(outcome) > 0)) {
@@ -352,13 +367,13 @@ final class MirrorCopyActions {
         }
     }
 
-    private static String nextSteps(InnerCopy.Role role, String bucket, String target, TargetsFlag targets) {
+    private static String nextSteps(InnerCopy.Role role, String bucket, String target, String flags) {
         return switch (role) {
             case OWNER -> "";
             case DRILL -> " The backup stays that of its original bucket, and gets no writes to this one.";
             case SUCCESSOR ->
                 " If " + bucket + " replaces a lost bucket, new writes are not backed up"
-                        + " until you run 'kepler mirror adopt " + bucket + " " + target + targets.repeated()
+                        + " until you run 'kepler mirror adopt " + bucket + " " + target + flags
                         + "' and 'kepler mirror add " + bucket + " " + target
                         + "'. Run neither for a test or for staging, because the mirror of the original would stop."
                         + " This command restores no access keys, quotas or webhooks, so create those again, or run 'kepler config apply'.";

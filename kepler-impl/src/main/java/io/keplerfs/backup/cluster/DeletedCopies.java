@@ -20,9 +20,18 @@ record DeletedCopies(FollowClock clock, long untilNanos) {
     private static final String EMPTY_INDEX = "0000000000000000";
 
     static boolean anyIn(Site site) throws IOException {
-        Site.Page page = site.list(Optional.empty());
+        return hasCopy(site::list);
+    }
+
+    /** Also counts the copies that are old versions. */
+    static boolean everIn(Site site) throws IOException {
+        return site.keepsVersions() ? hasCopy(site::listVersions) : anyIn(site);
+    }
+
+    private static boolean hasCopy(Site.Listing listing) throws IOException {
+        Site.Page page = listing.page(Optional.empty());
         while (copiesIn(page).isEmpty() && page.next().isPresent()) {
-            page = site.list(page.next());
+            page = listing.page(page.next());
         }
         return !copiesIn(page).isEmpty();
     }

@@ -2,6 +2,7 @@ package io.keplerfs.backup.cluster;
 
 import io.keplerfs.BucketInfo;
 import io.keplerfs.BucketSettings;
+import io.keplerfs.ForbiddenException;
 import io.keplerfs.KeplerCluster;
 import io.keplerfs.NotFoundException;
 import io.keplerfs.PreconditionFailedException;
@@ -15,7 +16,9 @@ import io.keplerfs.backup.site.SitePlace;
 import io.keplerfs.backup.site.StoredPlace;
 import io.keplerfs.follow.targets.TargetDownException;
 import io.keplerfs.follow.targets.TargetLink;
+import io.keplerfs.inner.UploadPath;
 import io.keplerfs.restore.InnerCopy;
+import io.keplerfs.restore.RestoreDestination;
 import io.keplerfs.restore.RestorePlan;
 import io.keplerfs.work.Retry;
 import java.io.IOException;
@@ -106,8 +109,10 @@ public final class PlacedCopy implements InnerCopy {
 
         private Optional<Seen> findCatalog() throws IOException {
             BackupHome namesake = new BackupHome(link, sites, SitePlace.root(link.target(), name()));
-            if (link.target().bucket().isPresent() || neighbours.isEmpty()) {
+            if (link.target().bucket().isPresent()) {
                 return namesake.read();
+            } else if (neighbours.isEmpty()) {
+                return homeInThisCluster(namesake).read();
             }
             List<BackupHome> all = BackupHome.candidates(
                     link,
@@ -122,6 +127,33 @@ public final class PlacedCopy implements InnerCopy {
             boolean isListed =
                     found.flatMap(seen -> seen.catalog().find(bucket)).isPresent();
             return isListed || !hasClaim(namesake) ? found : namesake.read();
+        }
+
+        /** The backup of this cluster may keep the bucket in a folder of another one. */
+        private BackupHome homeInThisCluster(BackupHome namesake) throws IOException {
+            Optional<SitePlace> own =
+                    ownFolder().filter(place -> !place.bucket().equals(name()));
+            if (own.isEmpty()) {
+                return namesake;
+            } else if (hasClaim(namesake)) {
+                throw new PreconditionFailedException(
+                        "the target has two backups of " + name() + ". This cluster writes one to bucket '"
+                                + own.get().bucket()
+                                + "', which needs no adoption, and an earlier mirror has written to bucket '" + name()
+                                + "'. Choose one with --target-bucket");
+            }
+            return new BackupHome(
+                    link, sites, SitePlace.root(link.target(), own.get().bucket()));
+        }
+
+        /** Where the mirror of this cluster writes, unless that is a root, or this caller may not ask. */
+        Optional<SitePlace> ownFolder() throws IOException {
+            try {
+                return Optional.of(new StoredPlace(cluster, link.target(), name()).read())
+                        .filter(place -> !place.isRoot());
+            } catch (ForbiddenException noOperator) {
+                return Optional.empty();
+            }
         }
 
         private static boolean hasClaim(BackupHome home) throws IOException {
@@ -141,11 +173,18 @@ public final class PlacedCopy implements InnerCopy {
             } else if (home.claimAt(home.placeOf(name(), false)).isPresent()) {
                 return home.placeOf(name(), false);
             }
-            Optional<Catalog.Entry> drilled = seen.catalog().entries().stream()
+            List<Catalog.Entry> drilled = seen.catalog().entries().stream()
                     .filter(other ->
                             original.isEmpty() && neighbours.isEmpty() && bucket.startsWith(other.name() + "-"))
-                    .max(Comparator.comparing(Catalog.Entry::name));
-            return drilled.isPresent() ? placeOf(home, drilled.get()) : home.placeOf(name(), true);
+                    .sorted(Comparator.comparing(Catalog.Entry::name).reversed())
+                    .toList();
+            if (drilled.size() > 1
+                    && drilled.get(0).bucket().info().settings().notes().containsKey(RestorePlan.RESTORED_FROM)) {
+                throw new PreconditionFailedException("the name " + bucket + " fits the backups of "
+                        + drilled.stream().map(Catalog.Entry::name).toList()
+                        + ". Choose one with --from, or take a name that does not begin with that of an earlier drill");
+            }
+            return drilled.isEmpty() ? home.placeOf(name(), true) : placeOf(home, drilled.get(0));
         }
 
         /** A command may name the bucket of the catalog for a backup that has several roots. */
@@ -165,8 +204,12 @@ public final class PlacedCopy implements InnerCopy {
                 return;
             }
             BackupHome home = known.home.get();
-            Optional<String> source = asThrown(() -> home.claimAt(known.place))
-                    .map(SiteClaim::bucket)
+            Optional<SiteClaim> claim = asThrown(() -> home.claimAt(known.place));
+            if (claim.isPresent() && isUnusedBucket(home, known.place, claim.get())) {
+                throw new PreconditionFailedException("the backup of " + bucket
+                        + " itself has never had a file. Name the bucket whose files you want with --from");
+            }
+            Optional<String> source = claim.map(SiteClaim::bucket)
                     .filter(saved -> saved.name().equals(bucket))
                     .map(saved -> saved.settings().notes().get(RestorePlan.RESTORED_FROM));
             if (source.isPresent()
@@ -175,9 +218,20 @@ public final class PlacedCopy implements InnerCopy {
                             .isPresent()) {
                 throw new PreconditionFailedException("the target has a backup of " + bucket + ", and one of "
                         + source.get() + ", from which it was restored. Repeat a drill with --from " + source.get()
-                        + ", or under a new name. If " + bucket + " is no drill, pass --from " + bucket
+                        + ". If " + bucket + " is no drill, pass --from " + bucket
                         + ", or remove its note " + RestorePlan.RESTORED_FROM);
             }
+        }
+
+        /** The backup covers a spare bucket as soon as somebody creates it. A drill must not pass because it has read that backup. */
+        private boolean isUnusedBucket(BackupHome home, SitePlace place, SiteClaim claim) throws IOException {
+            return !place.isRoot()
+                    && !UploadPath.isTrash(bucket)
+                    && new RestoreDestination(cluster, bucket)
+                            .find()
+                            .filter(claim::isOf)
+                            .isPresent()
+                    && !asThrown(() -> home.ask(place, DeletedCopies::everIn));
         }
 
         private void requireOriginalAt(SitePlace place) throws IOException {
@@ -275,6 +329,10 @@ public final class PlacedCopy implements InnerCopy {
         SiteCopy.requireBucket(search.cluster, search.bucket, search.link);
         Place found = search.place();
         if (found.home.isEmpty()) {
+            if (search.ownFolder().isPresent()) {
+                throw new PreconditionFailedException("the setting backup keeps " + search.bucket
+                        + " in a folder of its own, so these copies cannot be adopted, and need not be");
+            }
             bucket.adopt();
             return;
         }

@@ -10,8 +10,10 @@ import io.keplerfs.KeplerNode;
 import io.keplerfs.KeplerOptions;
 import io.keplerfs.admin.ConfigBackup;
 import io.keplerfs.admin.MirrorCopy;
+import io.keplerfs.admin.MirrorOptions;
 import io.keplerfs.junit.KeplerTestCluster;
 import io.keplerfs.restore.InnerCopy;
+import io.keplerfs.text.S3Notes;
 import io.keplerfs.values.Target;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -166,6 +168,8 @@ class BackupByHandTest {
 
                 assertThatThrownBy(() -> restore(next, "files-drill", target, all))
                         .hasMessageContaining("--from files");
+                assertThatThrownBy(() -> restore(next, "files-drill-2", target, all))
+                        .hasMessageContaining("fits the backups of [files-drill, files]");
                 for (String original : List.of("files", "files-drill")) {
                     try (InnerCopy copy =
                             ((InnerCopy) MirrorCopy.open(next.cluster(), "files-drill", target)).ofOriginal(original)) {
@@ -182,6 +186,49 @@ class BackupByHandTest {
                 next.cluster().deleteBucket("files-drill");
                 assertThatThrownBy(() -> restore(next, "files-drill", target, all))
                         .hasMessageContaining("--from files");
+            }
+        }
+    }
+
+    @Test
+    void aDrillDoesNotPassWithTheEmptyBackupOfItsOwnBucket() throws Exception {
+        try (KeplerTestCluster offsite = KeplerTestCluster.startWithS3(1)) {
+            Target target = targetWith(offsite, "copy").withBucket("copy");
+            try (KeplerNode node = start("production", target, "offsite")) {
+                node.cluster().createBucket("spare");
+                awaitMirrors(node);
+
+                assertThatThrownBy(() -> restore(node, "spare", target, MirrorCopy.RestoreOptions.defaults()))
+                        .hasMessageContaining("has never had a file");
+            }
+        }
+    }
+
+    @Test
+    void commandsFindTheFolderOfABucketAndAdoptNoOtherCopies() throws Exception {
+        try (KeplerTestCluster offsite = KeplerTestCluster.startWithS3(1)) {
+            Target target = targetWith(offsite, "files", "photos");
+            try (KeplerNode former = start("former", target, KeplerOptions.NO_BACKUP)) {
+                former.cluster().createBucket("photos").put("a", new byte[1]);
+                former.cluster().admin().mirrors().add("photos", "offsite", MirrorOptions.defaults());
+                awaitCopy(offsite, "photos", "a");
+                awaitMirrors(former, 1);
+            }
+
+            try (KeplerNode node = start("next", target, "offsite")) {
+                node.cluster().createBucket("exports").put("b", new byte[2]);
+                restore(node, "photos", target, MirrorCopy.RestoreOptions.defaults());
+                awaitCopy(offsite, "files", ".kepler/buckets/exports/b");
+                awaitCopy(offsite, "files", ".kepler/buckets/photos/a");
+
+                try (MirrorCopy exports = MirrorCopy.open(node.cluster(), "exports", target);
+                        MirrorCopy either = MirrorCopy.open(node.cluster(), "photos", target);
+                        MirrorCopy earlier = MirrorCopy.open(node.cluster(), "photos", target.withBucket("photos"))) {
+                    assertThat(exports.verify(true, finding -> {}).count(MirrorCopy.Outcome.EQUAL))
+                            .isOne();
+                    assertThatThrownBy(() -> either.adopt(false, finding -> {})).hasMessageContaining("two backups");
+                    assertThatThrownBy(() -> earlier.adopt(true, finding -> {})).hasMessageContaining("need not be");
+                }
             }
         }
     }
@@ -222,6 +269,41 @@ class BackupByHandTest {
                 assertThat(advice.find()).isTrue();
                 restore(node, "exports", target, all.withTime(Instant.parse(advice.group(1))));
                 assertThat(exports.get("b")).hasSize(2);
+            }
+        }
+    }
+
+    @Test
+    void theFilesOfADeletedBucketKeepItsDenialInANamesake() throws Exception {
+        String policy = """
+                {"Statement":[{"Effect":"Deny","Principal":"*","Action":"s3:GetObject","Resource":"arn:aws:s3:::exports/hr/*"}]}""";
+        try (KeplerTestCluster offsite = KeplerTestCluster.startWithS3(1)) {
+            Target target = targetWith(offsite, "copy").withBucket("copy");
+            try (KeplerNode node = start("production", target, "offsite")) {
+                node.cluster().createBucket("exports", BucketSettings.DEFAULTS.withNote(S3Notes.POLICY, policy));
+                Bucket exports = node.cluster().bucket("exports");
+                exports.put("hr/pay", new byte[2]);
+                awaitCopy(offsite, "copy", ".kepler/buckets/exports/hr/pay");
+                awaitMirrors(node);
+                Instant then = Instant.now().plusSeconds(1);
+                await().until(() -> Instant.now().isAfter(then.plusSeconds(1)));
+                exports.delete("hr/pay");
+                node.cluster().deleteBucket("exports");
+                node.cluster().createBucket("exports").put("new", new byte[1]);
+                awaitCopy(offsite, "copy", ".kepler/buckets/exports/new");
+                MirrorCopy.RestoreOptions past =
+                        MirrorCopy.RestoreOptions.defaults().withTime(then);
+
+                assertThatThrownBy(() -> restore(node, "exports", target, past)).hasMessageContaining("Deny of reads");
+                restore(node, "exports", target, past.withApplySettings(true));
+
+                assertThat(exports.get("hr/pay")).hasSize(2);
+                assertThat(node.cluster()
+                                .bucketInfo("exports")
+                                .settings()
+                                .notes()
+                                .get(S3Notes.POLICY))
+                        .contains("exports/hr/*");
             }
         }
     }
