@@ -102,6 +102,9 @@ public final class PastFolder {
                     boolean exists = inPlace || destination.find().isPresent();
                     RestorePlan.Backup backup = new RestorePlan.Backup(
                             RestorePlan.Tool.RESTORE, source.name(), Optional.of(source.settings()), true, true);
+                    if (!inPlace) {
+                        destination.plan(backup, options.appliesSettings()).requireDenials();
+                    }
                     RestorePlan plan = options.dryRun()
                             ? destination.plan(backup, options.appliesSettings())
                             : destination.prepare(backup, options.appliesSettings());

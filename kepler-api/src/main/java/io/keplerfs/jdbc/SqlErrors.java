@@ -1,11 +1,11 @@
 package io.keplerfs.jdbc;
 
-import java.util.stream.Stream;
-import java.util.Objects;
-import java.sql.SQLTransientConnectionException;
 import java.sql.SQLException;
 import java.sql.SQLTimeoutException;
+import java.sql.SQLTransientConnectionException;
+import java.util.Objects;
 import java.util.Set;
+import java.util.stream.Stream;
 
 /** Recognizes the errors for which KeplerFS has advice. */
 final class SqlErrors {

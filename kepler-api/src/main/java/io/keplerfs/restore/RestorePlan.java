@@ -6,6 +6,7 @@ import io.keplerfs.CopyAccess;
 import io.keplerfs.ExpiredHistory;
 import io.keplerfs.KeplerProvider;
 import io.keplerfs.Notes;
+import io.keplerfs.PreconditionFailedException;
 import io.keplerfs.text.ExpiryNote;
 import io.keplerfs.text.S3Notes;
 import java.time.Instant;
@@ -184,7 +185,7 @@ public final class RestorePlan {
     /** Whether an earlier restore has set the destination up, and has run to its end with failures. */
     public boolean followsAFullPass() {
         return backup.tool == Tool.MIRROR_RESTORE
-                && ONLY_FILES.equals(found.notes().get(RESTORING));
+                && ONLY_FILES.equals(asRunning(found.notes().getOrDefault(RESTORING, "")));
     }
 
     /** Whether nobody has decided anything about the destination but an interrupted restore. */
@@ -199,9 +200,9 @@ public final class RestorePlan {
 
     /** The settings of the destination while the files are written. Some {@linkplain #comesLast come later}. */
     public BucketSettings beforeFiles(BucketSettings now) {
-        BucketSettings next = now;
+        BucketSettings next = withRestoring(now, RestorePlan::asRunning);
         if (isNew) {
-            next = withNotes(fresh(), withVersioning(wanted, now), Predicate.not(now.notes()::containsKey));
+            next = withNotes(fresh(), withVersioning(wanted, next), Predicate.not(now.notes()::containsKey));
             next = backup.tool == Tool.RESTORE ? next : next.withNote(RESTORING, "");
             next = hasOtherName && backup.tool != Tool.REBUILD ? next.withNote(SPARE_OF, backup.bucket) : next;
         }
@@ -225,20 +226,33 @@ public final class RestorePlan {
     public BucketSettings afterSelection(BucketSettings now) {
         boolean isSpare = backup.tool == Tool.RESTORE || (hasOtherName && backup.hasOriginal);
         boolean waits = !isSpare && (isNew || found.notes().containsKey(RESTORING));
-        return bringsDenials(now) && !waits ? now.withoutNote(RESTORING) : now;
+        return bringsDenials(now) && !waits ? now.withoutNote(RESTORING) : waiting(now);
+    }
+
+    private static BucketSettings waiting(BucketSettings now) {
+        return withRestoring(now, value -> S3Notes.RESTORE_WAITS + asRunning(value));
+    }
+
+    private static String asRunning(String value) {
+        return value.startsWith(S3Notes.RESTORE_WAITS) ? value.substring(S3Notes.RESTORE_WAITS.length()) : value;
+    }
+
+    private static BucketSettings withRestoring(BucketSettings now, UnaryOperator<String> change) {
+        String value = now.notes().get(RESTORING);
+        return value == null ? now : now.withNote(RESTORING, change.apply(value));
     }
 
     /** Marks a bucket with a policy as restoring, so that no Deny stops the caller. It does not count as new for that. */
     public static BucketSettings sparingTheCaller(BucketSettings now) {
         return now.notes().containsKey(S3Notes.POLICY) && !now.notes().containsKey(RESTORING)
                 ? now.withNote(RESTORING, ONLY_FILES)
-                : now;
+                : withRestoring(now, RestorePlan::asRunning);
     }
 
     /** As {@link #afterFiles}, if files are still to come. A lost bucket stays restoring, so that these get their ACLs too. */
     public BucketSettings afterSomeFiles(BucketSettings now) {
         return isLastWord() && backup.settings.isPresent()
-                ? afterFiles(now).withNote(RESTORING, ONLY_FILES)
+                ? waiting(afterFiles(now).withNote(RESTORING, ONLY_FILES))
                 : afterFiles(now);
     }
 
@@ -246,6 +260,15 @@ public final class RestorePlan {
     private boolean isLastWord() {
         boolean continues = backup.tool == Tool.MIRROR_RESTORE && found.notes().containsKey(RESTORING);
         return (isNew || continues) && !backup.hasOriginal && !backup.isPast;
+    }
+
+    /** A destination that keeps its own policy must not open the files to those whom the original denies. */
+    public void requireDenials() throws PreconditionFailedException {
+        if (provider.lacksDenialOfReads(backup.bucket, original, name, present)) {
+            throw new PreconditionFailedException("the policy of the backup has a Deny of reads that " + name
+                    + " lacks, so no file was restored. Add that statement to its policy, restore into a new bucket, or pass"
+                    + " --apply-settings. " + RISK_OF_APPLYING);
+        }
     }
 
     /** Whether the destination gets the settings of the backup without the operator's flag. */

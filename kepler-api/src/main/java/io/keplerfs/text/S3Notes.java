@@ -41,6 +41,9 @@ public final class S3Notes {
     /** A bucket has this note from the start of a restore to its end. */
     public static final String RESTORING = "kepler.restoring";
 
+    /** Begins the value of {@link #RESTORING} between two commands of a restore. The policy then binds every caller. */
+    public static final String RESTORE_WAITS = "waits:";
+
     /** The notes that keep headers of an object byte for byte, by the names of the headers in lower case. */
     public static final Map<String, String> OF_HEADERS = Map.of(
             "cache-control", "s3.cache-control",

@@ -93,6 +93,12 @@ public final class NodeProvider implements KeplerProvider {
     }
 
     @Override
+    public boolean lacksDenialOfReads(
+            String sourceName, BucketSettings source, String targetName, BucketSettings target) {
+        return CopyGrants.lacksDenialOfReads(sourceName, source, targetName, target);
+    }
+
+    @Override
     public Set<String> protectiveNotes(BucketSettings bucket) {
         return BucketRules.of(bucket).protectiveNotes();
     }

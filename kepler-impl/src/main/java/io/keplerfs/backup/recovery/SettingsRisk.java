@@ -15,7 +15,6 @@ import io.keplerfs.text.ExpiryNote;
 import io.keplerfs.text.MalformedXmlException;
 import io.keplerfs.text.S3Notes;
 import java.util.List;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
@@ -65,20 +64,6 @@ public record SettingsRisk(String original, BucketSettings backup, String name, 
     public boolean hasRevokedGrants() {
         return !CopyGrants.withoutLaterGrants(name, backup, bucket)
                 .equals(CopyGrants.withoutLaterGrants(name, backup, backup));
-    }
-
-    /** Whether the policy of the backup has a Deny of reads that the bucket lacks. It is for a bucket with the name of the original. */
-    public boolean lacksDenialOfReads() {
-        BucketRules own = BucketRules.of(bucket);
-        try {
-            long present = own.policy(name).denialsOfReads();
-            return own.policyWithDenialsOf(BucketRules.of(backup))
-                    .filter(both -> Policy.stored(name, both).denialsOfReads() > present)
-                    .isPresent();
-        } catch (MalformedPolicyException | JsonParseException deniesEverything) {
-            return !Objects.equals(
-                    backup.notes().get(S3Notes.POLICY), bucket.notes().get(S3Notes.POLICY));
-        }
     }
 
     /**

@@ -24,6 +24,7 @@ import io.keplerfs.base.rules.CopyGrants;
 import io.keplerfs.folder.PrefixWatch;
 import io.keplerfs.follow.feed.MirrorStart;
 import io.keplerfs.follow.targets.FollowClock;
+import io.keplerfs.inner.UploadPath;
 import io.keplerfs.restore.ComparisonText;
 import io.keplerfs.restore.InnerCopy;
 import io.keplerfs.restore.RestoreDestination;
@@ -247,20 +248,25 @@ record MirrorRestore(
         }
         boolean hasOriginal = original.equals(name) ? stage == Stage.LIVE : walk.insist(() -> mayExist(original));
         boolean leavesMarks = replacesOriginal && stage != Stage.LIVE && !options.isDryRun();
+        Optional<BucketSettings> claimed = claim.map(read -> settingsOfApply.orElse(read.settings()));
+        Optional<BucketSettings> closed = claim.isEmpty()
+                ? claimed
+                : Optional.of(walk.insist(() -> withFormerDenials(claim.get(), claimed.orElseThrow())));
         RestorePlan.Backup latest = new RestorePlan.Backup(
                 RestorePlan.Tool.MIRROR_RESTORE,
                 original,
-                claim.map(read ->
-                        settingsOfApply.map(read::withSettings).orElse(read).settings()),
+                closed,
                 options.time().isPresent(),
                 hasOriginal);
         RestorePlan.Backup backup = walk.insist(() -> withoutLaterGrants(latest, destination));
+        // The owner of a live bucket may have removed a Deny on purpose.
+        if (exact.isEmpty() && (!original.equals(name) || !hasOriginal || !closed.equals(claimed))) {
+            walk.insist(() -> destination.plan(backup, options.appliesSettings()))
+                    .requireDenials();
+        }
         RestorePlan plan = walk.insist(() -> options.isDryRun()
                 ? destination.plan(backup, options.appliesSettings())
                 : destination.prepare(backup, options.appliesSettings()));
-        if (replacesOriginal && !hasOriginal && exact.isEmpty()) {
-            requireDenials(latest.settings().orElseThrow(), plan);
-        }
         if (leavesMarks) {
             store(Mark.BEGUN);
         }
@@ -377,13 +383,29 @@ record MirrorRestore(
         }
     }
 
-    /** An application may have created the lost bucket again. That bucket keeps its own policy, which must not open the restored files. */
-    private void requireDenials(BucketSettings saved, RestorePlan plan) throws PreconditionFailedException {
-        if (new SettingsRisk(name, saved, name, plan.present()).lacksDenialOfReads()) {
-            throw new PreconditionFailedException("the policy of the backup has a Deny of reads that " + name
-                    + " lacks, so no file was restored. Add that statement to its policy, or pass --apply-settings. "
-                    + RestorePlan.RISK_OF_APPLYING);
+    /**
+     * Adds the denials that have protected the files, and that the latest claim lacks. A deleted bucket has had its own policy, and a trash
+     * follows that of its bucket.
+     */
+    private BucketSettings withFormerDenials(MirrorClaim latest, BucketSettings settings) throws IOException {
+        String original = latest.bucket();
+        Optional<MirrorClaim> ofNamesake = options.time().isEmpty()
+                ? Optional.empty()
+                : claimAt(options.time().get())
+                        .filter(then ->
+                                then.bucket().equals(original) && then.createdMillis() != latest.createdMillis());
+        BucketSettings closed = ofNamesake
+                .filter(then -> CopyGrants.lacksDenialOfReads(original, then.settings(), original, settings))
+                .map(then -> CopyGrants.withDenialsOf(original, then.settings(), original, settings))
+                .orElse(settings);
+        String swept = settings.notes().get(UploadPath.TRASH_MARK);
+        if (swept == null || !UploadPath.isTrash(original) || original.equals(name)) {
+            return closed;
         }
+        return new RestoreDestination(cluster, swept)
+                .find()
+                .map(bucket -> CopyGrants.withDenialsOf(swept, bucket.settings(), original, closed))
+                .orElse(closed);
     }
 
     private void refuseIfAllAreDeleted(SelectedCopies selected) throws IOException {

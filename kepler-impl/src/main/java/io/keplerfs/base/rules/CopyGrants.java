@@ -87,7 +87,7 @@ public enum CopyGrants implements UnaryOperator<Notes> {
     public static BucketSettings withDenialsOf(
             String sourceName, BucketSettings source, String targetName, BucketSettings target) {
         Optional<String> denials = Optional.ofNullable(source.notes().get(S3Notes.POLICY))
-                .flatMap(new RenamedDenials(sourceName, targetName)::of);
+                .flatMap(sourceName.equals(targetName) ? Optional::of : new RenamedDenials(sourceName, targetName)::of);
         try {
             return denials.flatMap(text -> BucketRules.of(target)
                             .policyWithDenialsOf(
@@ -96,6 +96,24 @@ public enum CopyGrants implements UnaryOperator<Notes> {
                     .orElse(target);
         } catch (MalformedPolicyException | JsonParseException deniesEverything) {
             return target;
+        }
+    }
+
+    /** Whether the policy of the source has a Deny of reads that the target lacks for the same keys. */
+    public static boolean lacksDenialOfReads(
+            String sourceName, BucketSettings source, String targetName, BucketSettings target) {
+        BucketSettings wanted = sourceName.equals(targetName)
+                ? source
+                : withDenialsOf(sourceName, source, targetName, BucketSettings.DEFAULTS);
+        BucketRules own = BucketRules.of(target);
+        try {
+            long present = own.policy(targetName).denialsOfReads();
+            return own.policyWithDenialsOf(BucketRules.of(wanted))
+                    .filter(both -> Policy.stored(targetName, both).denialsOfReads() > present)
+                    .isPresent();
+        } catch (MalformedPolicyException | JsonParseException deniesEverything) {
+            return !Objects.equals(
+                    wanted.notes().get(S3Notes.POLICY), target.notes().get(S3Notes.POLICY));
         }
     }
 

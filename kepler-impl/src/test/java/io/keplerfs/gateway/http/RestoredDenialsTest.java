@@ -24,6 +24,8 @@ import io.keplerfs.base.policy.Policy;
 import io.keplerfs.folder.FolderOptions;
 import io.keplerfs.folder.PastFolder;
 import io.keplerfs.follow.targets.TargetLink;
+import io.keplerfs.inner.TrashBucket;
+import io.keplerfs.inner.UploadPath;
 import io.keplerfs.node.host.MachineClock;
 import io.keplerfs.text.S3Notes;
 import io.keplerfs.values.Target;
@@ -191,8 +193,70 @@ class RestoredDenialsTest {
     }
 
     @Test
+    void aPreparedBucketOfAnotherNameGetsNoFileWhoseReadersItWouldNotDeny() throws IOException {
+        create(VERSIONED, "s3:*", "hr/*");
+        mirror(embedded, copies);
+        embedded.createBucket(spare, VERSIONED);
+        MirrorCopy copy = new SiteCopy(root, spare, new KeplerSite(embedded, copies), link);
+        PastFolder past = PastFolder.of(embedded, name, "", Instant.now().plusSeconds(1));
+
+        assertThatThrownBy(() -> copy.restore(RestoreOptions.defaults(), finding -> {}))
+                .hasMessageContaining("Deny of reads");
+        assertThatThrownBy(() -> past.restoreInto(spare, FolderOptions.defaults()))
+                .hasMessageContaining("Deny of reads");
+        assertThat(embedded.bucket(spare).exists("hr/pay")).isFalse();
+
+        copy.restore(RestoreOptions.defaults().withApplySettings(true), finding -> {});
+        assertOnlyTheDenialHolds();
+    }
+
+    @Test
+    void aDenialBindsEverybodyBetweenTwoCommandsOfARestore() throws Exception {
+        create(BucketSettings.DEFAULTS, "s3:*", "*");
+        mirror(embedded, copies);
+        try (RealGateways second = RealGateways.withSecret(1);
+                KeplerCluster remote = KeplerCluster.connect(second.url(0), RealGateways.ROOT)) {
+            MirrorCopy copy = new SiteCopy(remote, name, new KeplerSite(embedded, copies), link);
+            RestoreOptions all = RestoreOptions.defaults();
+
+            for (RestoreOptions options : List.of(all.withPrefix("hr/"), all)) {
+                assertThat(copy.restore(options, finding -> {})).matches(MirrorCopy.Report::isClean);
+                assertThatThrownBy(() -> remote.bucket(name).delete("hr/pay")).isInstanceOf(ForbiddenException.class);
+            }
+            assertThat(second.nodes.get(0).cluster().bucket(name).exists("open"))
+                    .isTrue();
+        }
+    }
+
+    @Test
+    void aTrashDoesNotOutliveTheDenialOfItsBucket() throws IOException {
+        create(BucketSettings.DEFAULTS, "s3:Get*", "hr/*");
+        embedded.bucket(name).delete("hr/pay");
+        embedded.bucket(name).delete("open");
+        UploadPath path = new UploadPath(name, "hr/");
+        TrashBucket.prepare(embedded, path);
+        Bucket trash = embedded.bucket(path.trash());
+        trash.put("hr/pay", new byte[1]);
+        trash.put(path.stateKey(), new byte[0]);
+        embedded.createBucket(copies, VERSIONED);
+        WrappingKeys none = new WrappingKeys(Optional.empty(), new Random(1));
+        ManualMirror.start(embedded, trash.name(), new KeplerSite(embedded, copies), link, none)
+                .send(List.of("hr/pay"));
+
+        new SiteCopy(root, spare, new KeplerSite(embedded, copies), link)
+                .restore(RestoreOptions.defaults(), finding -> {});
+
+        assertThatThrownBy(() -> root.bucket(spare).get("hr/pay")).isInstanceOf(ForbiddenException.class);
+        assertThatThrownBy(() -> embedded.deleteBucket(name))
+                .isInstanceOf(PreconditionFailedException.class)
+                .hasMessageContaining("its trash");
+        trash.delete("hr/pay");
+        embedded.deleteBucket(name);
+    }
+
+    @Test
     void aBucketInUseKeepsItsPolicyThroughRepeatedRestores() throws IOException {
-        create(BucketSettings.DEFAULTS, "s3:*", "hr/*");
+        create(BucketSettings.DEFAULTS, "s3:PutObject", "hr/*");
         mirror(embedded, copies);
         embedded.createBucket(spare).put("own", new byte[1]);
         MirrorCopy copy = new SiteCopy(root, spare, new KeplerSite(embedded, copies), link);

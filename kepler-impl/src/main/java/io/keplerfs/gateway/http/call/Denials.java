@@ -81,7 +81,9 @@ public final class Denials {
         }
         PolicyFacts facts = request.get();
         Exchange exchange = facts.exchange();
-        boolean restores = settings.notes().containsKey(S3Notes.RESTORING)
+        String restoring = settings.notes().get(S3Notes.RESTORING);
+        boolean restores = restoring != null
+                && !restoring.startsWith(S3Notes.RESTORE_WAITS)
                 && !exchange.isForLink()
                 && new NoteRights(exchange.caller, bucket).hasAll();
         return restores ? NONE : new Denials(bucket, policy, facts);
