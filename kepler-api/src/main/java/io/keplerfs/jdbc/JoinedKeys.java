@@ -1,5 +1,6 @@
 package io.keplerfs.jdbc;
 
+import java.time.Duration;
 import java.util.List;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
@@ -19,5 +20,10 @@ record JoinedKeys(KeysInUse.Source first, KeyQuery second) implements KeysInUse.
     public void forEach(Consumer<@Nullable String> keys) throws Exception {
         first.forEach(keys);
         second.forEach(keys);
+    }
+
+    @Override
+    public Duration lastWait() {
+        return first.lastWait().plus(second.lastWait());
     }
 }

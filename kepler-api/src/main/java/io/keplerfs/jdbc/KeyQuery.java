@@ -50,6 +50,8 @@ final class KeyQuery implements KeysInUse.Source {
     /** Where the first connection looked for tables. An application with a schema for each tenant leaves others in the pool. */
     private volatile @Nullable String schema;
 
+    private volatile Duration lastWait = Duration.ZERO;
+
     KeyQuery(DataSource database, String sql) {
         this.database = Objects.requireNonNull(database, "database");
         this.sql = sql.strip().replaceFirst(";$", "");
@@ -121,8 +123,22 @@ final class KeyQuery implements KeysInUse.Source {
         }
     }
 
+    @Override
+    public Duration lastWait() {
+        return lastWait;
+    }
+
+    private Connection connect() throws SQLException {
+        long began = System.nanoTime();
+        try {
+            return database.getConnection();
+        } finally {
+            lastWait = Duration.ofNanos(System.nanoTime() - began);
+        }
+    }
+
     private void run(Duration timeout, Work work) throws SQLException {
-        try (Connection connection = database.getConnection();
+        try (Connection connection = connect();
                 QuerySession session = new QuerySession(connection, timeout)) {
             session.begin();
             String fixed = schema;

@@ -6,6 +6,7 @@ import io.keplerfs.work.Hashes;
 import java.nio.ByteBuffer;
 import java.nio.LongBuffer;
 import java.security.MessageDigest;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.BitSet;
@@ -24,6 +25,11 @@ final class KeysInUse {
     /** Hands over every key that is in use, in any order, or throws. */
     interface Source {
         void forEach(Consumer<@Nullable String> keys) throws Exception;
+
+        /** How long the last call has waited for connections, as far as that is known. */
+        default Duration lastWait() {
+            return Duration.ZERO;
+        }
     }
 
     private final MessageDigest digest = Hashes.sha256();

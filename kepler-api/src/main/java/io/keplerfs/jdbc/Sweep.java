@@ -192,16 +192,21 @@ final class Sweep {
         try {
             keys = readKeys(key -> true);
         } catch (UnreadableKeysException | InterruptedException failure) {
-            // A wait for a connection has cost the database nothing, so it needs no rest.
-            Instant began = SqlErrors.isLackOfConnection(failure) ? clock.now() : asked;
-            claim.hasRead(began, Duration.between(began, clock.now()).abs(), false);
+            claim.hasRead(asked, workSince(asked), false);
             throw failure;
         }
-        Duration took = Duration.between(asked, clock.now()).abs();
+        Duration took = workSince(asked);
         // A ledger tells the next start that this cluster has had the files of the rows. So it begins only with a file.
         keepsLedger = !seen.isEmpty() || keys.isEmpty() || places.hasFile(path);
         claim.hasRead(asked, took, !keepsLedger || write(() -> ledger.add(keys)));
         return keys;
+    }
+
+    /** A wait for a connection has cost the database nothing, so it needs no rest. */
+    private Duration workSince(Instant asked) {
+        Duration work =
+                Duration.between(asked, clock.now()).abs().minus(settings.keys().lastWait());
+        return work.isNegative() ? Duration.ZERO : work;
     }
 
     /** Returns whether it was written. A full trash must not keep the sweep from emptying it, so the sweep goes on. */

@@ -123,6 +123,7 @@ final class SweepSchedule {
      * Asks for a restore pass if the key is in the trash, and waits for it if it can begin in time. Returns whether the file exists then.
      *
      * @param wakeUp makes the next step begin
+     * @throws UnavailableException if the pass is near, and this download may not wait
      */
     boolean awaitReturn(String key, Duration timeout, Runnable wakeUp) throws KeplerException, InterruptedException {
         if (!UploadPath.isPossibleKey(key)) {
@@ -134,7 +135,7 @@ final class SweepSchedule {
             if (miss(key)) {
                 wakeUp.run();
             }
-            if (waitingDownloads.tryAcquire()) {
+            if (!timeout.isZero() && waitingDownloads.tryAcquire()) {
                 try {
                     while (!files.exists(key) && expectsPass(turns.read().state(), asked, asked.plus(timeout))) {
                         clock.pause(LOOK_AGAIN_IF_CLAIMED);
@@ -142,6 +143,8 @@ final class SweepSchedule {
                 } finally {
                     waitingDownloads.release();
                 }
+            } else if (expectsPass(turns.read().state(), asked, asked.plus(LOOK_EVERY)) && !files.exists(key)) {
+                throw new UnavailableException("the file may be on its way back from the trash. Try again");
             }
         }
         return files.exists(key);
@@ -348,7 +351,7 @@ final class SweepSchedule {
             log.log(
                     Level.WARNING,
                     report.unconfirmedErasures().size() + " erasures in " + path
-                            + " delete nothing, because nobody has noted their commit, or the query has changed, or the bucket was restored."
+                            + " delete nothing, because nobody has noted their commit, or the query or the path has changed, or the bucket was restored."
                             + " Repeat those that are wanted, as docs/java/uploads.md shows. The first are "
                             + firstOf(report.unconfirmedErasures()));
         }

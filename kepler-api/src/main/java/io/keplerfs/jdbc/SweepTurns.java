@@ -117,6 +117,7 @@ final class SweepTurns {
                         new UploadPath(path.bucket(), file.notes().pairs().getOrDefault("prefix", ""));
                 Duration after = Duration.ofMillis(SweepState.number(file.notes(), "after"));
                 if (!other.equals(path)
+                        && file.key().equals(other.stateKey())
                         && other.overlaps(path)
                         && SweepState.isRecent(
                                 file.modifiedAt(), after.multipliedBy(2).plus(SweepState.MINUTE), now)) {

@@ -337,7 +337,7 @@ public class KeplerTemplate {
      * or picture runs no script in the origin of the application.
      *
      * <p>If the file is in the trash of {@code kepler.uploads}, the call waits up to 30 s for a reading of the keys, and serves the file if
-     * a row names it.
+     * a row names it. If too many downloads wait, it fails as unavailable instead.
      *
      * @param request a parameter of the controller's method, which Spring MVC fills in
      * @throws NotFoundException if the file does not exist
@@ -418,7 +418,8 @@ public class KeplerTemplate {
 
     private boolean comesBack(Bucket bucket, String key, Duration timeout) throws KeplerException {
         Optional<SweptPath.Listener> sweeper = sweeperOf(bucket, key);
-        return sweeper.isPresent() && trashWait.awaitReturn(sweeper.get(), key, timeout, isInTransaction());
+        return sweeper.isPresent()
+                && trashWait.awaitReturn(sweeper.get(), key, timeout, HAS_TRANSACTIONS && TransactionFiles.isInScope());
     }
 
     @Override

@@ -31,8 +31,12 @@ final class TransactionFiles implements TransactionSynchronization {
 
     /** False also where Spring only calls back and each statement commits by itself, as under {@code NOT_SUPPORTED}. */
     static boolean isInTransaction() {
-        return TransactionSynchronizationManager.isSynchronizationActive()
-                && TransactionSynchronizationManager.isActualTransactionActive();
+        return isInScope() && TransactionSynchronizationManager.isActualTransactionActive();
+    }
+
+    /** A scope of {@code @Transactional} keeps its connection even without a transaction. */
+    static boolean isInScope() {
+        return TransactionSynchronizationManager.isSynchronizationActive();
     }
 
     /** Spring suspends the synchronizations along with their transaction, so {@code REQUIRES_NEW} gets an instance of its own. */

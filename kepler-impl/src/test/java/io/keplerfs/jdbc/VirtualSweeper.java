@@ -15,6 +15,11 @@ public final class VirtualSweeper {
     /** Hands over the keys in use, or throws. */
     public interface Keys {
         void forEach(Consumer<String> keys) throws Exception;
+
+        /** How long the last call has waited for a connection. */
+        default Duration lastWait() {
+            return Duration.ZERO;
+        }
     }
 
     private final SweepSchedule schedule;
@@ -29,9 +34,19 @@ public final class VirtualSweeper {
             Duration keep,
             Supplier<Instant> now,
             Consumer<Duration> pause) {
-        SweepSettings settings = new SweepSettings(cluster, path, keys::forEach, query)
-                .withAfter(after)
-                .withKeep(keep);
+        KeysInUse.Source source = new KeysInUse.Source() {
+            @Override
+            public void forEach(Consumer<String> each) throws Exception {
+                keys.forEach(each);
+            }
+
+            @Override
+            public Duration lastWait() {
+                return keys.lastWait();
+            }
+        };
+        SweepSettings settings =
+                new SweepSettings(cluster, path, source, query).withAfter(after).withKeep(keep);
         home = new PathHome(settings);
         schedule = new SweepSchedule(settings, new SweepClock() {
             @Override

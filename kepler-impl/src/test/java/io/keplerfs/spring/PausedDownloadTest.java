@@ -39,6 +39,7 @@ import org.springframework.orm.jpa.LocalContainerEntityManagerFactoryBean;
 import org.springframework.orm.jpa.persistenceunit.PersistenceManagedTypes;
 import org.springframework.orm.jpa.support.OpenEntityManagerInViewInterceptor;
 import org.springframework.orm.jpa.vendor.HibernateJpaVendorAdapter;
+import org.springframework.transaction.TransactionDefinition;
 import org.springframework.transaction.support.TransactionTemplate;
 import org.springframework.web.context.request.ServletWebRequest;
 import org.springframework.web.context.request.WebRequest;
@@ -152,10 +153,12 @@ class PausedDownloadTest {
         assertThat(connections).containsExactly(0);
     }
 
-    @Test
-    void oneTransactionAtATimeWaitsForTheTrash() throws Exception {
-        Runnable download = () -> new TransactionTemplate(new JpaTransactionManager(unit.getObject()))
-                .executeWithoutResult(status -> downloadMissingFile());
+    @ParameterizedTest
+    @ValueSource(ints = {TransactionDefinition.PROPAGATION_REQUIRED, TransactionDefinition.PROPAGATION_SUPPORTS})
+    void oneTransactionAtATimeWaitsForTheTrash(int propagation) throws Exception {
+        TransactionTemplate scope = new TransactionTemplate(new JpaTransactionManager(unit.getObject()));
+        scope.setPropagationBehavior(propagation);
+        Runnable download = () -> scope.executeWithoutResult(status -> downloadMissingFile());
         List<Boolean> waits = new ArrayList<>();
 
         withSweeper(

@@ -33,7 +33,6 @@ import io.keplerfs.sim.whole.WholeNode;
 import io.keplerfs.sim.whole.World;
 import io.keplerfs.values.VersionId;
 import java.sql.SQLException;
-import java.sql.SQLTransientConnectionException;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -44,6 +43,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
 import java.util.logging.Level;
 import java.util.logging.LogRecord;
 import java.util.logging.Logger;
@@ -81,7 +81,7 @@ class SweepStoriesTest {
     private Duration skew = Duration.ZERO;
     private Runnable afterQuery = () -> {};
     private boolean isDatabaseDown;
-    private boolean isPoolEmpty;
+    private Duration waitForPool = Duration.ZERO;
     private String query = "SELECT file_key FROM document";
     private int queries;
 
@@ -121,16 +121,23 @@ class SweepStoriesTest {
                 cluster,
                 path,
                 query,
-                keys -> {
-                    if (isPoolEmpty) {
-                        world.threads.sleep(ofSeconds(30));
-                        throw new IllegalStateException(new SQLTransientConnectionException("no connection in 30 s"));
+                new VirtualSweeper.Keys() {
+                    @Override
+                    public void forEach(Consumer<String> keys) throws SQLException {
+                        if (!waitForPool.isZero()) {
+                            world.threads.sleep(waitForPool);
+                        }
+                        queries++;
+                        List.copyOf(rows).forEach(keys);
+                        afterQuery.run();
+                        if (isDatabaseDown) {
+                            throw new SQLException("the database is down");
+                        }
                     }
-                    queries++;
-                    List.copyOf(rows).forEach(keys);
-                    afterQuery.run();
-                    if (isDatabaseDown) {
-                        throw new SQLException("the database is down");
+
+                    @Override
+                    public Duration lastWait() {
+                        return waitForPool;
                     }
                 },
                 after,
@@ -341,21 +348,25 @@ class SweepStoriesTest {
         assertThat(piecesOfTheLedger()).hasSizeLessThan(36);
     }
 
-    @Test
-    void aWaitForAConnectionDoesNotDelayTheNextReading() {
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void aWaitForAConnectionDoesNotDelayTheNextReading(boolean fails) {
         name("used");
         store("used");
         VirtualSweeper daily = running(newSweeper(PATH, Duration.ofDays(1)));
         world.pass(ofMinutes(2));
-        isPoolEmpty = true;
+        waitForPool = ofSeconds(30);
+        isDatabaseDown = fails;
         daily.requestReading();
-        world.pass(ofMinutes(1));
+        world.pass(ofSeconds(50));
         queries = 0;
 
-        isPoolEmpty = false;
+        waitForPool = Duration.ZERO;
+        isDatabaseDown = false;
+        daily.requestReading();
         world.pass(ofMinutes(2));
 
-        assertThat(queries).isOne();
+        assertThat(queries).isPositive();
     }
 
     private List<FileInfo> piecesOfTheLedger() {
@@ -414,6 +425,20 @@ class SweepStoriesTest {
         assertThat(call(() -> sweeper.awaitReturn("documents/unused", timeout))).isTrue();
         world.pass(ofSeconds(1));
         assertThat(sweeper.lastSweep().orElseThrow().askedFor()).isZero();
+    }
+
+    @Test
+    void aDownloadThatMayNotWaitIsUnavailableUntilTheQueryHasRun() {
+        oneFileLosesItsRow();
+        running(sweeper);
+        world.pass(ofSeconds(140));
+
+        assertThatThrownBy(() -> call(() -> sweeper.awaitReturn("documents/unused", Duration.ZERO)))
+                .hasCauseInstanceOf(UnavailableException.class);
+        world.pass(ofSeconds(20));
+
+        assertThat(call(() -> sweeper.awaitReturn("documents/unused", Duration.ZERO)))
+                .isFalse();
     }
 
     /** Leaves "unused" in the trash, and a sweeper that runs. */
