@@ -14,7 +14,6 @@ import io.keplerfs.backup.restore.SiteCopy.Layer;
 import io.keplerfs.backup.site.SiteKeys;
 import io.keplerfs.backup.site.StoredPlace;
 import io.keplerfs.base.notes.FollowRule;
-import io.keplerfs.cluster.register.ChangeCursor;
 import io.keplerfs.follow.targets.FollowClock;
 import io.keplerfs.follow.targets.OperatorNeededException;
 import io.keplerfs.follow.targets.TargetLink;
@@ -188,17 +187,13 @@ final class ClusterRestore {
 
     /** The backup does not know which events the former cluster had yet to send, so the operator chooses how to go on. */
     private void stopIfWebhook(String bucket, String target) throws KeplerException {
-        Optional<String> lost = Optional.of(ChangeCursor.ofLostCluster().toText(bucket));
         environment
                 .cluster()
                 .changeBucket(
                         bucket,
                         now -> FollowRule.in(now, target)
                                 .filter(rule -> rule.kind() == FollowerStatus.Kind.WEBHOOK)
-                                .map(rule -> {
-                                    FollowRule restarted = rule.restart(clock.clusterMillis(), lost);
-                                    return (rule.paused() ? restarted.pause() : restarted).addTo(now);
-                                })
+                                .map(rule -> rule.afterGap().addTo(now))
                                 .orElse(now));
     }
 

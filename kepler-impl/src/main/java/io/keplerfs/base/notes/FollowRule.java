@@ -22,7 +22,7 @@ import java.util.stream.Stream;
  *
  * @param startMillis tells this rule from earlier ones for the same target. A follower with another value begins anew
  * @param from the cursor at which it begins. Empty to begin with every file
- * @param resumes counts how often an operator has resumed it. When this changes, the follower tries its failed keys
+ * @param resumes counts how often an operator has resumed it. When this changes, the follower tries its failed keys. See also {@link #afterGap}
  * @param options what the delivery needs to know
  */
 public record FollowRule(
@@ -83,6 +83,15 @@ public record FollowRule(
     /** The follower keeps its position. */
     public FollowRule withOptions(Map<String, String> others) {
         return new FollowRule(target, kind, startMillis, from, paused, resumes, others);
+    }
+
+    /** The follower has missed changes before {@link #from}. It begins anew, and stays stopped until it is resumed or restarted. */
+    public FollowRule afterGap() {
+        return new FollowRule(target, kind, startMillis + 1, from, paused, -1, options);
+    }
+
+    public boolean hasGap() {
+        return resumes < 0;
     }
 
     public FollowRule pause() {

@@ -68,11 +68,6 @@ public record ChangeCursor(UUID cluster, long stage, long complete, List<Long> p
         }
     }
 
-    /** For a subscriber whose place has ended with its cluster. No feed goes on from it. */
-    public static ChangeCursor ofLostCluster() {
-        return beginning(new UUID(0, 0), 0);
-    }
-
     /** A new subscriber gets every file. It needs no delete that happened before now. */
     static ChangeCursor beginning(UUID cluster, long now) {
         return new ChangeCursor(cluster, 0, now, List.of(0L), Map.of());

@@ -444,6 +444,11 @@ public final class BucketFollower implements AutoCloseable {
             Optional<String> unfit = rule.whyUnfit(feed.name(), setup.link.target());
             if (unfit.isPresent()) {
                 throw new OperatorNeededException(unfit.get());
+            } else if (rule.hasGap()) {
+                throw new OperatorNeededException(
+                        "events from before the restore of this cluster may be lost. Run 'kepler webhook resume "
+                                + feed.name() + " " + target
+                                + "' to send those since, or add '--from all' for an event of each file");
             }
             Delivery opened = setup.deliveries.open(setup.cluster, source, rule, setup.link);
             delivery.set(opened);

@@ -449,6 +449,20 @@ class WebhookTest {
     }
 
     @Test
+    void aRestoredWebhookStopsUntilItIsResumedAndThenSendsTheEventsSince() throws Exception {
+        String now = new PrefixWatch(bucket, "").cursorOfNow();
+        cluster.changeBucket(name, FollowRule.webhook("hook", 1, now, Map.of()).afterGap()::addTo);
+        bucket.put("since", new byte[1]);
+
+        assertThat(awaitStatus(one -> one.state() == State.STOPPED).warning().orElseThrow())
+                .contains("may be lost", "kepler webhook resume " + name + " hook");
+        assertThat(receiver.queueOf(name)).isEmpty();
+
+        mirrors.resume(name, "hook");
+        assertThat(nextEvent().key()).isEqualTo("since");
+    }
+
+    @Test
     void whenARemovalOverS3HasReturnedTheFollowerHasEnded() throws Exception {
         mirrors.addWebhook(name, "hook", ALL);
         receiver.next(name);

@@ -294,7 +294,7 @@ class BackupGapsTest {
 
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
-    void aRestoredWebhookHasLostItsPlaceInTheFeed(boolean isPaused) {
+    void aRestoredWebhookHasAGapUntilItIsResumed(boolean isPaused) {
         PlatformPlan plan = withBackup(false);
         plan.hasReceiver = true;
         play(plan, run -> {
@@ -308,12 +308,17 @@ class BackupGapsTest {
 
             new BackupScenes(run).recreate(run.platform.wanted());
 
-            FollowRule rule = scenes.ask(
+            Supplier<FollowRule> rule = () -> scenes.ask(
                     cluster -> FollowRule.in(cluster.bucketInfo(World.BUCKET).settings(), target)
                             .orElseThrow());
-            assertThat(rule.paused()).isEqualTo(isPaused);
-            assertThat(failureOf(run, any(run), bucket -> bucket.changePageAsync(rule.from())))
-                    .containsInstanceOf(PreconditionFailedException.class);
+            scenes.ask(cluster -> cluster.admin().mirrors().addWebhook(World.BUCKET, target, List.of(EventFilter.ALL)));
+            FollowRule restored = rule.get();
+            assertThat(restored.paused()).isEqualTo(isPaused);
+            assertThat(restored.hasGap()).isTrue();
+
+            scenes.ask(cluster -> cluster.admin().mirrors().resume(World.BUCKET, target));
+            assertThat(rule.get().hasGap()).isFalse();
+            assertThat(rule.get().from()).isEqualTo(restored.from());
         });
     }
 
