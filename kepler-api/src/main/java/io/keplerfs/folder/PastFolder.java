@@ -84,6 +84,8 @@ public final class PastFolder {
      * only with {@link FolderOptions#withApplySettings}. In one that keeps no versions, a file fails that would be replaced or
      * deleted. Keys that the source never had are left alone. A restored file has only the grants that count for its original, and
      * that the latest version of the original has too.
+     *
+     * @throws io.keplerfs.PreconditionFailedException if the bucket would lack a {@code Deny} of reads that the source has
      */
     public FolderReport restoreInto(String bucket, FolderOptions options) throws IOException {
         Folder target = Folder.of(cluster.bucket(bucket), path);
@@ -102,12 +104,10 @@ public final class PastFolder {
                     boolean exists = inPlace || destination.find().isPresent();
                     RestorePlan.Backup backup = new RestorePlan.Backup(
                             RestorePlan.Tool.RESTORE, source.name(), Optional.of(source.settings()), true, true);
-                    if (!inPlace) {
-                        destination.plan(backup, options.appliesSettings()).requireDenials();
-                    }
                     RestorePlan plan = options.dryRun()
                             ? destination.plan(backup, options.appliesSettings())
                             : destination.prepare(backup, options.appliesSettings());
+                    plan.requireDenials(); // The caller may have lacked the right to set the policy.
                     RestoreWrites writes =
                             new RestoreWrites(run, folder.bucket(), target.bucket(), plan, files / batches);
                     FolderRestore restore = new FolderRestore(run, folder, path, time, plan, gaps, writes);

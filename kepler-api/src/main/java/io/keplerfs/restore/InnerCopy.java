@@ -34,6 +34,11 @@ public interface InnerCopy extends MirrorCopy {
     @Override
     InnerCopy withProgress(Consumer<BackupProgress> listener);
 
+    /** Whether the setting {@code backup} has left a catalog at the target, which tells the place of each bucket. */
+    default boolean hasCatalog() throws IOException {
+        return false;
+    }
+
     /** Reads the copies of this bucket of the backup. Call it before any request, and close only the result. */
     default InnerCopy ofOriginal(String bucket) {
         throw new UnsupportedOperationException("the place of this copy is chosen already");

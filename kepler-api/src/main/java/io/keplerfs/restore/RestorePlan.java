@@ -200,7 +200,8 @@ public final class RestorePlan {
 
     /** The settings of the destination while the files are written. Some {@linkplain #comesLast come later}. */
     public BucketSettings beforeFiles(BucketSettings now) {
-        BucketSettings next = withRestoring(now, RestorePlan::asRunning);
+        boolean isInPlace = backup.tool == Tool.RESTORE && !hasOtherName;
+        BucketSettings next = isInPlace ? now : withRestoring(now, RestorePlan::asRunning);
         if (isNew) {
             next = withNotes(fresh(), withVersioning(wanted, next), Predicate.not(now.notes()::containsKey));
             next = backup.tool == Tool.RESTORE ? next : next.withNote(RESTORING, "");
@@ -266,8 +267,8 @@ public final class RestorePlan {
     public void requireDenials() throws PreconditionFailedException {
         if (provider.lacksDenialOfReads(backup.bucket, original, name, present)) {
             throw new PreconditionFailedException("the policy of the backup has a Deny of reads that " + name
-                    + " lacks, so no file was restored. Add that statement to its policy, restore into a new bucket, or pass"
-                    + " --apply-settings. " + RISK_OF_APPLYING);
+                    + " lacks, so no file was restored. Add that statement to its policy, or pass --apply-settings. "
+                    + RISK_OF_APPLYING);
         }
     }
 

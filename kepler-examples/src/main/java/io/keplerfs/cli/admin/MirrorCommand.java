@@ -93,8 +93,8 @@ public final class MirrorCommand extends FollowerCommand {
                                     "Adopt the target even if it has files or stricter settings that the bucket lacks. They are lost.")
                     boolean force)
             throws IOException {
-        return connected(cluster -> copies.adopt(
-                cluster, names.bucket, place.applyTo(targets.find(names.target, environment())), force, output()));
+        return connected(cluster ->
+                copies.adopt(cluster, names.bucket, targets.find(names.target, environment()), place, force, output()));
     }
 
     @Command(name = "restore", description = "Fetches the files, into a new bucket or one that exists.")

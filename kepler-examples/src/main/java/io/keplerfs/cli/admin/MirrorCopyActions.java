@@ -191,9 +191,16 @@ final class MirrorCopyActions {
         }
     }
 
-    void adopt(KeplerCluster cluster, String bucket, Target target, boolean force, Output output) throws IOException {
+    void adopt(KeplerCluster cluster, String bucket, Target named, TargetBucketFlag place, boolean force, Output output)
+            throws IOException {
+        Target target = place.applyTo(named);
         try (BackupOutput shown = new BackupOutput(output);
                 InnerCopy copy = ((InnerCopy) open(cluster, bucket, target)).withProgress(shown::advance)) {
+            String ofMirror = named.bucket().orElse(bucket);
+            if (!target.bucket().orElse(bucket).equals(ofMirror) && !copy.hasCatalog()) {
+                throw new IllegalArgumentException("--target-bucket names a bucket without a catalog. A mirror of "
+                        + bucket + " writes to bucket '" + ofMirror + "', so it can adopt only the copies there");
+            }
             JsonObject json = names(bucket, target.name());
             copy.adopt(
                     force ? InnerCopy.Adoption.FORCED : InnerCopy.Adoption.CHECKED,

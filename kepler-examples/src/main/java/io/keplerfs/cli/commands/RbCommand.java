@@ -58,7 +58,8 @@ public final class RbCommand extends ClientCommand {
             cluster.deleteBucket(bucket.bucket());
         } catch (PreconditionFailedException notEmpty) {
             if (!force) {
-                throw new PreconditionFailedException(notEmpty.getMessage() + ". --force does that", notEmpty);
+                throw new PreconditionFailedException(
+                        notEmpty.getMessage() + ". --force deletes the files of " + bucket.bucket(), notEmpty);
             }
             Folder all = bucket.folderIn(cluster);
             DeleteOptions deletes =

@@ -178,7 +178,7 @@ public final class PlacedCopy implements InnerCopy {
                             original.isEmpty() && neighbours.isEmpty() && bucket.startsWith(other.name() + "-"))
                     .sorted(Comparator.comparing(Catalog.Entry::name).reversed())
                     .toList();
-            if (drilled.size() > 1
+            if (!drilled.isEmpty()
                     && drilled.get(0).bucket().info().settings().notes().containsKey(RestorePlan.RESTORED_FROM)) {
                 throw new PreconditionFailedException("the name " + bucket + " fits the backups of "
                         + drilled.stream().map(Catalog.Entry::name).toList()
@@ -269,6 +269,11 @@ public final class PlacedCopy implements InnerCopy {
     }
 
     @Override
+    public boolean hasCatalog() throws IOException {
+        return search.place().home.isPresent();
+    }
+
+    @Override
     public InnerCopy withSettings(BucketSettings settings) {
         return new PlacedCopy(search, copy -> options.apply(copy).withSettings(settings));
     }
@@ -329,11 +334,12 @@ public final class PlacedCopy implements InnerCopy {
         SiteCopy.requireBucket(search.cluster, search.bucket, search.link);
         Place found = search.place();
         if (found.home.isEmpty()) {
-            if (search.ownFolder().isPresent()) {
+            if (search.ownFolder().isEmpty()) {
+                bucket.adopt();
+            } else if (search.neighbours.isEmpty()) { // For an apply, it is enough that the bucket has a backup.
                 throw new PreconditionFailedException("the setting backup keeps " + search.bucket
                         + " in a folder of its own, so these copies cannot be adopted, and need not be");
             }
-            bucket.adopt();
             return;
         }
         BackupHome home = found.home.get();

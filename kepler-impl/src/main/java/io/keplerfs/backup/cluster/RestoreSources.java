@@ -17,6 +17,7 @@ import java.io.InterruptedIOException;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Collections;
+import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -49,11 +50,13 @@ record RestoreSources(BackupPlan plan, BackupEnvironment environment, OwnCluster
 
     /** @param adopted the catalog of the cluster's own backup. Empty if the files come only from {@code restoreFrom} */
     record Found(Map<String, Source> buckets, Optional<Seen> adopted) {
-        /** Whether the cluster has gone back to a release that writes no catalog. */
+        /** Whether the cluster has gone back to a release that writes no catalog. A paused mirror may have a claim from before. */
         boolean hasOutdatedCatalog() {
             return buckets.values().stream()
                     .flatMap(source -> source.copies.claim.stream())
-                    .anyMatch(SiteClaim::bypassesCatalog);
+                    .max(Comparator.comparing(SiteClaim::writtenAt))
+                    .filter(SiteClaim::bypassesCatalog)
+                    .isPresent();
         }
     }
 

@@ -41,6 +41,7 @@ import java.util.OptionalLong;
 import java.util.Set;
 import java.util.function.Consumer;
 import java.util.function.UnaryOperator;
+import java.util.stream.Stream;
 
 /** Copies the files of a site into a bucket. It never deletes, and passes over the files that are there. */
 record MirrorRestore(
@@ -260,13 +261,17 @@ record MirrorRestore(
                 hasOriginal);
         RestorePlan.Backup backup = walk.insist(() -> withoutLaterGrants(latest, destination));
         // The owner of a live bucket may have removed a Deny on purpose.
-        if (exact.isEmpty() && (!original.equals(name) || !hasOriginal || !closed.equals(claimed))) {
+        boolean needsDenials = exact.isEmpty() && (!original.equals(name) || !hasOriginal || !closed.equals(claimed));
+        if (needsDenials) {
             walk.insist(() -> destination.plan(backup, options.appliesSettings()))
                     .requireDenials();
         }
         RestorePlan plan = walk.insist(() -> options.isDryRun()
                 ? destination.plan(backup, options.appliesSettings())
                 : destination.prepare(backup, options.appliesSettings()));
+        if (needsDenials) {
+            plan.requireDenials(); // The caller may have lacked the right to set the policy.
+        }
         if (leavesMarks) {
             store(Mark.BEGUN);
         }
@@ -389,23 +394,35 @@ record MirrorRestore(
      */
     private BucketSettings withFormerDenials(MirrorClaim latest, BucketSettings settings) throws IOException {
         String original = latest.bucket();
-        Optional<MirrorClaim> ofNamesake = options.time().isEmpty()
-                ? Optional.empty()
-                : claimAt(options.time().get())
-                        .filter(then ->
-                                then.bucket().equals(original) && then.createdMillis() != latest.createdMillis());
-        BucketSettings closed = ofNamesake
-                .filter(then -> CopyGrants.lacksDenialOfReads(original, then.settings(), original, settings))
-                .map(then -> CopyGrants.withDenialsOf(original, then.settings(), original, settings))
-                .orElse(settings);
+        BucketSettings closed = settings;
+        for (MirrorClaim then : claimsOfNamesakes(latest)) {
+            if (CopyGrants.lacksDenialOfReads(original, then.settings(), original, closed)) {
+                closed = CopyGrants.withDenialsOf(original, then.settings(), original, closed);
+            }
+        }
         String swept = settings.notes().get(UploadPath.TRASH_MARK);
         if (swept == null || !UploadPath.isTrash(original) || original.equals(name)) {
             return closed;
         }
-        return new RestoreDestination(cluster, swept)
-                .find()
-                .map(bucket -> CopyGrants.withDenialsOf(swept, bucket.settings(), original, closed))
-                .orElse(closed);
+        Optional<BucketInfo> bucket = new RestoreDestination(cluster, swept).find();
+        return bucket.isEmpty()
+                ? closed
+                : CopyGrants.withDenialsOf(swept, bucket.get().settings(), original, closed);
+    }
+
+    /** The claim nearest to the restored time, and the last one before the present bucket, as far as they are of earlier buckets. */
+    private List<MirrorClaim> claimsOfNamesakes(MirrorClaim latest) throws IOException {
+        Instant created = Instant.ofEpochMilli(latest.createdMillis());
+        Instant time = options.time().orElse(Instant.MAX);
+        Optional<MirrorClaim> then = options.time().isPresent() ? claimAt(time) : Optional.empty();
+        boolean isEarlier = time.isBefore(created);
+        return Stream.of(
+                        then.isEmpty() && isEarlier ? firstClaimAfter(time) : then,
+                        isEarlier ? claimAt(created) : Optional.<MirrorClaim>empty())
+                .flatMap(Optional::stream)
+                .filter(claim ->
+                        claim.bucket().equals(latest.bucket()) && claim.createdMillis() != latest.createdMillis())
+                .toList();
     }
 
     private void refuseIfAllAreDeleted(SelectedCopies selected) throws IOException {

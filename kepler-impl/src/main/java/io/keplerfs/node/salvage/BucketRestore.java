@@ -75,6 +75,12 @@ record BucketRestore(
                 new RestorePlan.Backup(RestorePlan.Tool.REBUILD, name, known, false, false), appliesSettings);
         Iterable<Iterable<SalvagedVersion>> wanted = Iterables.filter(
                 files, versions -> Iterables.any(versions, version -> UserFiles.includes(version.info())));
+        try {
+            plan.requireDenials();
+        } catch (PreconditionFailedException open) {
+            leaveAll(wanted, String.valueOf(open.getMessage()));
+            return;
+        }
         Optional<String> key = plan.present().encryptionKey();
         boolean lacksKey = key.isPresent()
                 && KeyProof.obstacleToEncrypt(bucket(), "trial").isPresent()
@@ -87,8 +93,7 @@ record BucketRestore(
             // A later run could not put the plain versions back between the others, so all of them wait.
             String reason = "the bucket encrypts and has plain files, and the cluster lacks its key '" + key.get()
                     + "'. Give the nodes that key, or a new one of that name if it is lost, and repeat the rebuild";
-            Iterables.concat(wanted)
-                    .forEach(version -> listener.accept(new Result(version.info(), Outcome.INCOMPLETE, reason)));
+            leaveAll(wanted, reason);
             return;
         }
         for (String note : plan.lostNotes(destination.change(plan::afterFiles))) {
@@ -96,6 +101,11 @@ record BucketRestore(
                     + ". The cluster lacks this setting or has another one, and --apply-settings sets it. "
                     + RestorePlan.RISK_OF_APPLYING);
         }
+    }
+
+    private void leaveAll(Iterable<Iterable<SalvagedVersion>> files, String reason) {
+        Iterables.concat(files)
+                .forEach(version -> listener.accept(new Result(version.info(), Outcome.INCOMPLETE, reason)));
     }
 
     private static boolean needsEncryption(SalvagedVersion version) {

@@ -227,6 +227,8 @@ class BackupByHandTest {
                     assertThat(exports.verify(true, finding -> {}).count(MirrorCopy.Outcome.EQUAL))
                             .isOne();
                     assertThatThrownBy(() -> either.adopt(false, finding -> {})).hasMessageContaining("two backups");
+                    assertThat(((InnerCopy) exports).hasCatalog()).isTrue();
+                    assertThat(((InnerCopy) earlier).hasCatalog()).isFalse();
                     assertThatThrownBy(() -> earlier.adopt(true, finding -> {})).hasMessageContaining("need not be");
                 }
             }

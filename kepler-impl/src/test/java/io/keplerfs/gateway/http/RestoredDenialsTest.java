@@ -11,10 +11,15 @@ import io.keplerfs.KeplerCluster;
 import io.keplerfs.KeplerNode;
 import io.keplerfs.KeplerOptions;
 import io.keplerfs.PreconditionFailedException;
+import io.keplerfs.admin.AccessKeyOptions;
+import io.keplerfs.admin.AccessKeys;
+import io.keplerfs.admin.ClusterAdmin;
 import io.keplerfs.admin.ConfigBackup;
 import io.keplerfs.admin.ConfigBackup.ApplyOptions;
 import io.keplerfs.admin.MirrorCopy;
 import io.keplerfs.admin.MirrorCopy.RestoreOptions;
+import io.keplerfs.admin.Right;
+import io.keplerfs.admin.Rights;
 import io.keplerfs.backup.mirror.KeplerSite;
 import io.keplerfs.backup.mirror.ManualMirror;
 import io.keplerfs.backup.restore.SiteCopy;
@@ -208,6 +213,28 @@ class RestoredDenialsTest {
 
         copy.restore(RestoreOptions.defaults().withApplySettings(true), finding -> {});
         assertOnlyTheDenialHolds();
+    }
+
+    @Test
+    void aKeyThatMayNotSetThePolicyRestoresNoFileWithoutIt() throws Exception {
+        create(BucketSettings.DEFAULTS, "s3:Get*", "hr/*");
+        mirror(embedded, copies);
+        Rights files = Rights.NONE.with(Right.READ, "*").with(Right.WRITE, "*");
+        try (RealGateways second = RealGateways.withSecret(1)) {
+            KeplerCluster successor = second.nodes.get(0).cluster();
+            Bucket again = successor.createBucket(name);
+            AccessKeys.Created key = ClusterAdmin.of(successor)
+                    .accessKeys()
+                    .create(AccessKeyOptions.named("writer").withRights(files));
+
+            try (KeplerCluster writer = KeplerCluster.connect(second.url(0), key.credentials())) {
+                MirrorCopy copy = new SiteCopy(writer, name, new KeplerSite(embedded, copies), link);
+                assertThatThrownBy(() -> copy.restore(RestoreOptions.defaults(), finding -> {}))
+                        .hasMessageContaining("Deny of reads");
+            }
+
+            assertThat(again.exists("hr/pay")).isFalse();
+        }
     }
 
     @Test

@@ -138,6 +138,14 @@ public final class BackupLaws implements Workload {
                         "it has written without the key");
                 return violations;
             }
+            if (keepsPolicyWithoutDenial()) {
+                require(
+                        3,
+                        !report.isClean()
+                                && after.histories().equals(seen.before().histories()),
+                        "it has written files without their Deny: " + report.text());
+                return violations;
+            }
             checkSettings();
             checkPrediction();
             checkTarget();
@@ -150,6 +158,23 @@ public final class BackupLaws implements Workload {
                     seen.wanted().histories().keySet().containsAll(report.named()),
                     "it names other files: " + report.text());
             return violations;
+        }
+
+        /** The only Deny that a story draws is one of reads. */
+        private boolean keepsPolicyWithoutDenial() {
+            return draw.tool() != Tool.IMPORT
+                    && seen.latest()
+                            .settings()
+                            .notes()
+                            .getOrDefault(S3Notes.POLICY, "")
+                            .contains("Deny")
+                    && !after.settings()
+                            .notes()
+                            .getOrDefault(S3Notes.POLICY, "")
+                            .contains("Deny")
+                    && !draw.appliesSettings()
+                    && draw.destination() != Destination.MISSING
+                    && draw.destination() != Destination.JUST_CREATED;
         }
 
         private void require(int law, boolean holds, String otherwise) {

@@ -324,7 +324,10 @@ class BackupCatalogTest {
                                 last.coverage(),
                                 last.ownerTags(),
                                 false)
-                        .write(site, site.stat(SiteKeys.CLAIM, Optional.empty()), Instant.EPOCH);
+                        .write(
+                                site,
+                                site.stat(SiteKeys.CLAIM, Optional.empty()),
+                                Instant.ofEpochMilli(run.world.outside().wallMillis()));
                 return true;
             });
 
