@@ -2,10 +2,16 @@ package io.keplerfs.jdbc;
 
 import java.sql.SQLException;
 import java.sql.SQLTimeoutException;
+import java.sql.SQLTransientConnectionException;
+import java.util.Objects;
 import java.util.Set;
+import java.util.stream.Stream;
 
 /** Recognizes the errors for which KeplerFS has advice. */
 final class SqlErrors {
+    /** Causes can form a circle. */
+    private static final int MOST_CAUSES = 10;
+
     private SqlErrors() {}
 
     /** Knows the errors of PostgreSQL, of MariaDB, MySQL and H2, of SQL Server, of Oracle, and of SQLite, in this order. */
@@ -31,6 +37,14 @@ final class SqlErrors {
     /** PostgreSQL reports a timeout only as a cancelled statement. */
     static boolean isTimeout(SQLException failure) {
         return failure instanceof SQLTimeoutException || "57014".equals(failure.getSQLState());
+    }
+
+    /** Whether a pool or a driver has given no connection. A function of the application may have wrapped that error. */
+    static boolean isLackOfConnection(Throwable failure) {
+        return Stream.iterate(failure, Objects::nonNull, Throwable::getCause)
+                .limit(MOST_CAUSES)
+                .anyMatch(cause -> cause instanceof SQLTransientConnectionException
+                        || (cause instanceof SQLException refused && "08001".equals(refused.getSQLState())));
     }
 
     /** Whether the error is of the standard class "syntax error or access rule violation". */

@@ -192,7 +192,8 @@ final class Sweep {
         try {
             keys = readKeys(key -> true);
         } catch (UnreadableKeysException | InterruptedException failure) {
-            claim.hasRead(asked, workSince(asked), false);
+            // A function of the application does not tell its wait, but its failure may.
+            claim.hasRead(asked, SqlErrors.isLackOfConnection(failure) ? Duration.ZERO : workSince(asked), false);
             throw failure;
         }
         Duration took = workSince(asked);

@@ -123,7 +123,7 @@ final class SweepSchedule {
      * Asks for a restore pass if the key is in the trash, and waits for it if it can begin in time. Returns whether the file exists then.
      *
      * @param wakeUp makes the next step begin
-     * @throws UnavailableException if the pass is near, and this download may not wait
+     * @throws UnavailableException if that pass is due and has not ended, or if the last reading has failed
      */
     boolean awaitReturn(String key, Duration timeout, Runnable wakeUp) throws KeplerException, InterruptedException {
         if (!UploadPath.isPossibleKey(key)) {
@@ -143,8 +143,13 @@ final class SweepSchedule {
                 } finally {
                     waitingDownloads.release();
                 }
-            } else if (expectsPass(turns.read().state(), asked, asked.plus(LOOK_EVERY)) && !files.exists(key)) {
-                throw new UnavailableException("the file may be on its way back from the trash. Try again");
+            }
+            SweepState state = turns.read().state();
+            boolean isOpen = state.reading().hasFailed()
+                    || expectsPass(state, asked, clock.now().plusSeconds(1));
+            if (isOpen && !files.exists(key)) {
+                throw new UnavailableException(
+                        "the file is in the trash, and the database has not told whether a row names it. Try again");
             }
         }
         return files.exists(key);

@@ -138,7 +138,8 @@ class PausedDownloadTest {
             waits.accept(call.getArgument(1));
             return false;
         });
-        try (SweptPath unused = SweptPath.sweep(node.cluster(), UploadPath.parse("files/swept/"), sweeper)) {
+        SweptPath swept = SweptPath.sweep(node.cluster(), UploadPath.parse("files/swept/"), sweeper);
+        try (swept) {
             downloads.run();
         }
     }

@@ -33,6 +33,7 @@ import io.keplerfs.sim.whole.WholeNode;
 import io.keplerfs.sim.whole.World;
 import io.keplerfs.values.VersionId;
 import java.sql.SQLException;
+import java.sql.SQLTransientConnectionException;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -81,6 +82,7 @@ class SweepStoriesTest {
     private Duration skew = Duration.ZERO;
     private Runnable afterQuery = () -> {};
     private boolean isDatabaseDown;
+    private boolean tellsWait = true;
     private Duration waitForPool = Duration.ZERO;
     private String query = "SELECT file_key FROM document";
     private int queries;
@@ -131,13 +133,15 @@ class SweepStoriesTest {
                         List.copyOf(rows).forEach(keys);
                         afterQuery.run();
                         if (isDatabaseDown) {
-                            throw new SQLException("the database is down");
+                            throw tellsWait
+                                    ? new SQLException("the database is down")
+                                    : new SQLTransientConnectionException("the pool has no connection");
                         }
                     }
 
                     @Override
                     public Duration lastWait() {
-                        return waitForPool;
+                        return tellsWait ? waitForPool : Duration.ZERO;
                     }
                 },
                 after,
@@ -349,14 +353,15 @@ class SweepStoriesTest {
     }
 
     @ParameterizedTest
-    @ValueSource(booleans = {false, true})
-    void aWaitForAConnectionDoesNotDelayTheNextReading(boolean fails) {
+    @CsvSource({"false, true", "true, true", "true, false"})
+    void aWaitForAConnectionDoesNotDelayTheNextReading(boolean fails, boolean isWaitKnown) {
         name("used");
         store("used");
         VirtualSweeper daily = running(newSweeper(PATH, Duration.ofDays(1)));
         world.pass(ofMinutes(2));
         waitForPool = ofSeconds(30);
         isDatabaseDown = fails;
+        tellsWait = isWaitKnown;
         daily.requestReading();
         world.pass(ofSeconds(50));
         queries = 0;
@@ -439,6 +444,19 @@ class SweepStoriesTest {
 
         assertThat(call(() -> sweeper.awaitReturn("documents/unused", Duration.ZERO)))
                 .isFalse();
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void aDownloadIsUnavailableIfTheQueryIsLateOrFails(boolean fails) {
+        oneFileLosesItsRow();
+        running(sweeper);
+        world.pass(ofSeconds(140));
+        isDatabaseDown = fails;
+        waitForPool = ofSeconds(fails ? 0 : 45);
+
+        assertThatThrownBy(() -> call(() -> sweeper.awaitReturn("documents/unused", ofSeconds(30))))
+                .hasCauseInstanceOf(UnavailableException.class);
     }
 
     /** Leaves "unused" in the trash, and a sweeper that runs. */
