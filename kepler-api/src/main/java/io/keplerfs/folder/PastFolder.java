@@ -104,10 +104,8 @@ public final class PastFolder {
                     boolean exists = inPlace || destination.find().isPresent();
                     RestorePlan.Backup backup = new RestorePlan.Backup(
                             RestorePlan.Tool.RESTORE, source.name(), Optional.of(source.settings()), true, true);
-                    RestorePlan plan = options.dryRun()
-                            ? destination.plan(backup, options.appliesSettings())
-                            : destination.prepare(backup, options.appliesSettings());
-                    plan.requireDenials(); // The caller may have lacked the right to set the policy.
+                    RestorePlan plan =
+                            destination.prepareWithDenials(backup, options.appliesSettings(), options.dryRun());
                     RestoreWrites writes =
                             new RestoreWrites(run, folder.bucket(), target.bucket(), plan, files / batches);
                     FolderRestore restore = new FolderRestore(run, folder, path, time, plan, gaps, writes);

@@ -39,6 +39,11 @@ public interface InnerCopy extends MirrorCopy {
         return false;
     }
 
+    /** Whether these are the copies of an earlier mirror, and the setting {@code backup} keeps the bucket elsewhere at the target. */
+    default boolean isSuperseded() throws IOException {
+        return false;
+    }
+
     /** Reads the copies of this bucket of the backup. Call it before any request, and close only the result. */
     default InnerCopy ofOriginal(String bucket) {
         throw new UnsupportedOperationException("the place of this copy is chosen already");

@@ -63,6 +63,19 @@ public record RestoreDestination(KeplerCluster cluster, String name) {
         return plan;
     }
 
+    /** As {@link #prepare}, or as {@link #plan} in a dry run. It refuses a bucket that would lack a Deny of reads of the backup. */
+    public RestorePlan prepareWithDenials(RestorePlan.Backup backup, boolean appliesSettings, boolean isDryRun)
+            throws KeplerException {
+        RestorePlan intended = plan(backup, appliesSettings);
+        intended.requireDenials();
+        if (isDryRun) {
+            return intended;
+        }
+        RestorePlan plan = prepare(backup, appliesSettings);
+        plan.requireDenials(); // The caller may have lacked the right to set the policy.
+        return plan;
+    }
+
     /** Returns the settings afterwards. It writes nothing if nothing changes. */
     public BucketSettings change(UnaryOperator<BucketSettings> edit) throws KeplerException {
         BucketSettings present = cluster.bucketInfo(name).settings();

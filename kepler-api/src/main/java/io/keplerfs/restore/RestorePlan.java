@@ -264,10 +264,10 @@ public final class RestorePlan {
     }
 
     /** A destination that keeps its own policy must not open the files to those whom the original denies. */
-    public void requireDenials() throws PreconditionFailedException {
+    void requireDenials() throws PreconditionFailedException {
         if (provider.lacksDenialOfReads(backup.bucket, original, name, present)) {
             throw new PreconditionFailedException("the policy of the backup has a Deny of reads that " + name
-                    + " lacks, so no file was restored. Add that statement to its policy, or pass --apply-settings. "
+                    + " lacks, so no file was restored. Add that statement to its policy, or pass --apply-settings. Either needs the permissions read, write and buckets. "
                     + RISK_OF_APPLYING);
         }
     }

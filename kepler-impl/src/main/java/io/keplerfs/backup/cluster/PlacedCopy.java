@@ -182,7 +182,8 @@ public final class PlacedCopy implements InnerCopy {
                     && drilled.get(0).bucket().info().settings().notes().containsKey(RestorePlan.RESTORED_FROM)) {
                 throw new PreconditionFailedException("the name " + bucket + " fits the backups of "
                         + drilled.stream().map(Catalog.Entry::name).toList()
-                        + ". Choose one with --from, or take a name that does not begin with that of an earlier drill");
+                        + ". Choose one with --from, or take a name that does not begin with that of an earlier drill. If "
+                        + drilled.get(0).name() + " is no drill, remove its note " + RestorePlan.RESTORED_FROM);
             }
             return drilled.isEmpty() ? home.placeOf(name(), true) : placeOf(home, drilled.get(0));
         }
@@ -274,6 +275,11 @@ public final class PlacedCopy implements InnerCopy {
     }
 
     @Override
+    public boolean isSuperseded() throws IOException {
+        return !hasCatalog() && search.ownFolder().isPresent();
+    }
+
+    @Override
     public InnerCopy withSettings(BucketSettings settings) {
         return new PlacedCopy(search, copy -> options.apply(copy).withSettings(settings));
     }
@@ -333,13 +339,11 @@ public final class PlacedCopy implements InnerCopy {
     private void adopt(boolean force, OfBucket bucket) throws IOException {
         SiteCopy.requireBucket(search.cluster, search.bucket, search.link);
         Place found = search.place();
-        if (found.home.isEmpty()) {
-            if (search.ownFolder().isEmpty()) {
-                bucket.adopt();
-            } else if (search.neighbours.isEmpty()) { // For an apply, it is enough that the bucket has a backup.
-                throw new PreconditionFailedException("the setting backup keeps " + search.bucket
-                        + " in a folder of its own, so these copies cannot be adopted, and need not be");
-            }
+        if (isSuperseded()) {
+            throw new PreconditionFailedException("the setting backup keeps " + search.bucket
+                    + " in a folder of its own, so these copies cannot be adopted, and need not be");
+        } else if (found.home.isEmpty()) {
+            bucket.adopt();
             return;
         }
         BackupHome home = found.home.get();

@@ -338,6 +338,14 @@ record BucketRecovery(
     private boolean adopt(String target, Summary backup, Adoption how, boolean isLive, InnerCopy copy)
             throws IOException {
         String bucket = backup.owner().name();
+        if (copy.isSuperseded()) {
+            steps.report(
+                    Action.KEEP,
+                    "claim of " + bucket + " at " + target,
+                    "the setting backup keeps this bucket in a folder of its own, so these copies are not adopted");
+            adopted.add(List.of(bucket, target));
+            return true;
+        }
         Function<Finding, Optional<Action>> action = one -> switch (one.outcome()) {
             case EXTRA -> Optional.of(how == Adoption.FURTHER_WITHOUT_DELETES ? Action.KEEP : Action.WAIT);
             case DIFFERENT, FAILED -> Optional.of(Action.WAIT);

@@ -262,16 +262,14 @@ record MirrorRestore(
         RestorePlan.Backup backup = walk.insist(() -> withoutLaterGrants(latest, destination));
         // The owner of a live bucket may have removed a Deny on purpose.
         boolean needsDenials = exact.isEmpty() && (!original.equals(name) || !hasOriginal || !closed.equals(claimed));
-        if (needsDenials) {
-            walk.insist(() -> destination.plan(backup, options.appliesSettings()))
-                    .requireDenials();
-        }
-        RestorePlan plan = walk.insist(() -> options.isDryRun()
-                ? destination.plan(backup, options.appliesSettings())
-                : destination.prepare(backup, options.appliesSettings()));
-        if (needsDenials) {
-            plan.requireDenials(); // The caller may have lacked the right to set the policy.
-        }
+        RestorePlan plan = walk.insist(() -> {
+            if (needsDenials) {
+                return destination.prepareWithDenials(backup, options.appliesSettings(), options.isDryRun());
+            }
+            return options.isDryRun()
+                    ? destination.plan(backup, options.appliesSettings())
+                    : destination.prepare(backup, options.appliesSettings());
+        });
         if (leavesMarks) {
             store(Mark.BEGUN);
         }

@@ -441,6 +441,7 @@ final class DirectorySalvage implements Salvage {
                             !withoutRecord.contains(name),
                             appliesSettings,
                             isDrill,
+                            readsSetAside,
                             readsSetAside ? Replacement.ifLossless(this::wasBuiltOn) : Replacement.NEVER,
                             InstantSource.system(),
                             listener,

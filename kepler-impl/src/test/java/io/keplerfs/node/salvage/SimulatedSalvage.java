@@ -28,6 +28,7 @@ public final class SimulatedSalvage {
                         true,
                         appliesSettings,
                         false,
+                        false,
                         Replacement.NEVER,
                         clock,
                         listener,

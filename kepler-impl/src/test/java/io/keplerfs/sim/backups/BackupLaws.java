@@ -138,19 +138,20 @@ public final class BackupLaws implements Workload {
                         "it has written without the key");
                 return violations;
             }
+            checkSettings();
+            checkTarget();
+            checkRepetition();
+            checkOwnKeys();
             if (keepsPolicyWithoutDenial()) {
                 require(
                         3,
                         !report.isClean()
+                                && report.text().contains("Deny of reads")
                                 && after.histories().equals(seen.before().histories()),
-                        "it has written files without their Deny: " + report.text());
+                        "it has not refused to write files without their Deny: " + report.text());
                 return violations;
             }
-            checkSettings();
             checkPrediction();
-            checkTarget();
-            checkRepetition();
-            checkOwnKeys();
             seen.wanted().histories().keySet().forEach(this::checkFile);
             require(6, report.named().isEmpty() || !report.isClean(), "it names bad files and ends well");
             require(
@@ -168,7 +169,8 @@ public final class BackupLaws implements Workload {
                             .notes()
                             .getOrDefault(S3Notes.POLICY, "")
                             .contains("Deny")
-                    && !after.settings()
+                    && !seen.before()
+                            .settings()
                             .notes()
                             .getOrDefault(S3Notes.POLICY, "")
                             .contains("Deny")
