@@ -33,11 +33,6 @@ record LastReading(Instant learnedAt, Instant endedAt, Duration took, Instant op
         return !SweepState.isRecent(endedAt, took.multipliedBy(REST_PER_READING), now);
     }
 
-    /** The stored times are rounded. */
-    boolean hasFailed() {
-        return learnedAt.plus(took).plusSeconds(1).isBefore(endedAt);
-    }
-
     LastReading opened(Instant now) {
         return new LastReading(learnedAt, endedAt, took, now);
     }

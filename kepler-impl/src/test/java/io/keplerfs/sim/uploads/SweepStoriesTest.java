@@ -459,6 +459,20 @@ class SweepStoriesTest {
                 .hasCauseInstanceOf(UnavailableException.class);
     }
 
+    @Test
+    void aDownloadIsUnavailableIfItsPassFailsBesideTheQuery() {
+        oneFileLosesItsRow();
+        running(sweeper);
+        world.pass(ofSeconds(140));
+        name("used", "unused");
+        afterQuery = () -> before.put("listPageAsync", () -> {
+            throw new UnavailableException("the owners do not answer");
+        });
+
+        assertThatThrownBy(() -> call(() -> sweeper.awaitReturn("documents/unused", ofSeconds(30))))
+                .hasCauseInstanceOf(UnavailableException.class);
+    }
+
     /** Leaves "unused" in the trash, and a sweeper that runs. */
     private void oneFileIsInTheTrash() {
         oneFileLosesItsRow();
