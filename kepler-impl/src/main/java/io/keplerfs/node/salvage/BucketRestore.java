@@ -52,7 +52,6 @@ import java.util.function.UnaryOperator;
  *
  * @param hasSettings false if the record of the bucket is lost, so that the settings are a guess
  * @param appliesSettings whether a bucket that exists gets these settings too
- * @param isLive whether the bucket has been in use all the time, so that its owner may have removed a Deny on purpose
  * @param replacement says when a version is written although another one is the newest
  * @param losses told of settings that cannot be restored
  */
@@ -63,7 +62,6 @@ record BucketRestore(
         boolean hasSettings,
         boolean appliesSettings,
         boolean isDrill,
-        boolean isLive,
         Replacement replacement,
         InstantSource clock,
         Consumer<Result> listener,
@@ -78,9 +76,7 @@ record BucketRestore(
                 files, versions -> Iterables.any(versions, version -> UserFiles.includes(version.info())));
         RestorePlan plan;
         try {
-            plan = isLive
-                    ? destination.prepare(backup, appliesSettings)
-                    : destination.prepareWithDenials(backup, appliesSettings, false);
+            plan = destination.prepareWithDenials(backup, appliesSettings, false);
         } catch (PreconditionFailedException open) {
             leaveAll(wanted, String.valueOf(open.getMessage()));
             return;

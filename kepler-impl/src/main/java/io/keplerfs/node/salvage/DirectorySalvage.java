@@ -441,7 +441,6 @@ final class DirectorySalvage implements Salvage {
                             !withoutRecord.contains(name),
                             appliesSettings,
                             isDrill,
-                            readsSetAside,
                             readsSetAside ? Replacement.ifLossless(this::wasBuiltOn) : Replacement.NEVER,
                             InstantSource.system(),
                             listener,

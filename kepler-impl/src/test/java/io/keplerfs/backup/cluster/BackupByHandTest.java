@@ -229,6 +229,7 @@ class BackupByHandTest {
                     assertThatThrownBy(() -> either.adopt(false, finding -> {})).hasMessageContaining("two backups");
                     assertThat(((InnerCopy) exports).hasCatalog()).isTrue();
                     assertThat(((InnerCopy) earlier).hasCatalog()).isFalse();
+                    assertThat(((InnerCopy) earlier).isSuperseded()).isTrue();
                     assertThatThrownBy(() -> earlier.adopt(true, finding -> {})).hasMessageContaining("need not be");
                 }
             }

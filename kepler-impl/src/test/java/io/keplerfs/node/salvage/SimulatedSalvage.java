@@ -28,7 +28,6 @@ public final class SimulatedSalvage {
                         true,
                         appliesSettings,
                         false,
-                        false,
                         Replacement.NEVER,
                         clock,
                         listener,

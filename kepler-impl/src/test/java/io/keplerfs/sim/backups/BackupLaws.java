@@ -214,6 +214,7 @@ public final class BackupLaws implements Workload {
             // The other three tools leave this warning to their commands.
             if (draw.destination() == Destination.HAS_EXPIRY_RULE
                     && draw.tool() == Tool.MIRROR_RESTORE
+                    && !keepsPolicyWithoutDenial()
                     && after.settings().expiry().equals(seen.before().settings().expiry())) {
                 require(4, report.text().contains("expiry"), "it keeps quiet about a rule that deletes the files");
             }
