@@ -267,8 +267,9 @@ public final class RestorePlan {
     void requireDenials() throws PreconditionFailedException {
         if (provider.lacksDenialOfReads(backup.bucket, original, name, present)) {
             throw new PreconditionFailedException("the policy of the backup has a Deny of reads that " + name
-                    + " lacks, so no file was restored. Add that statement to its policy, or pass --apply-settings. Either needs the permissions read, write and buckets. "
-                    + RISK_OF_APPLYING);
+                    + " lacks, so no file was restored. Add that statement to its policy, at least during the restore."
+                    + " That needs the permissions read, write and buckets. --apply-settings adds it with the other settings"
+                    + " of the backup, whose expiry rules can delete files. " + RISK_OF_APPLYING);
         }
     }
 
