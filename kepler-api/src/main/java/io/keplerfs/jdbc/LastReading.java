@@ -10,9 +10,10 @@ import java.time.Instant;
  * @param endedAt when the last reading ended, also if it failed
  * @param took how long the database needed for that one
  * @param openSince when a reading began that has not ended, or the start of 1970
+ * @param isInDoubt whether a failure may have left a file in the trash that a row names
  */
-record LastReading(Instant learnedAt, Instant endedAt, Duration took, Instant openSince) {
-    static final LastReading NONE = new LastReading(Instant.EPOCH, Instant.EPOCH, Duration.ZERO, Instant.EPOCH);
+record LastReading(Instant learnedAt, Instant endedAt, Duration took, Instant openSince, boolean isInDoubt) {
+    static final LastReading NONE = new LastReading(Instant.EPOCH, Instant.EPOCH, Duration.ZERO, Instant.EPOCH, false);
 
     /** Readings then take at most 1 % of the time. */
     private static final int REST_PER_READING = 99;
@@ -34,10 +35,14 @@ record LastReading(Instant learnedAt, Instant endedAt, Duration took, Instant op
     }
 
     LastReading opened(Instant now) {
-        return new LastReading(learnedAt, endedAt, took, now);
+        return new LastReading(learnedAt, endedAt, took, now, isInDoubt);
+    }
+
+    LastReading withDoubt(boolean value) {
+        return new LastReading(learnedAt, endedAt, took, openSince, value);
     }
 
     LastReading ended(Instant began, Duration time, boolean isInLedger) {
-        return new LastReading(isInLedger ? began : learnedAt, began.plus(time), time, Instant.EPOCH);
+        return new LastReading(isInLedger ? began : learnedAt, began.plus(time), time, Instant.EPOCH, isInDoubt);
     }
 }

@@ -72,6 +72,9 @@ final class Sweep {
 
         /** Tells the other instances of a reading, also of one that has failed. */
         default void hasRead(Instant began, Duration took, boolean isInLedger) {}
+
+        /** The query has answered, and each file that this run had to bring back is back. */
+        default void hasAnswered() {}
     }
 
     private interface Choice {
@@ -133,8 +136,12 @@ final class Sweep {
             StoredKeys ledger = StoredKeys.ledger(settings);
             KeysInUse seen = ledger.load(claim);
             KeysInUse keys = readInto(ledger, seen);
+            long earlierFailures = tally.failures();
             if (kind != Kind.READING) {
                 restore(keys, seen, orders);
+            }
+            if (tally.failures() == earlierFailures) {
+                claim.hasAnswered();
             }
             if (kind.looksAtFiles()) {
                 countFiles(keys, seen);

@@ -123,7 +123,7 @@ final class SweepSchedule {
      * Asks for a restore pass if the key is in the trash, and waits for it if it can begin in time. Returns whether the file exists then.
      *
      * @param wakeUp makes the next step begin
-     * @throws UnavailableException if that pass is due and has not ended, or if the last sweep or a pass since has had a problem
+     * @throws UnavailableException if that pass is due and has not ended, or if the last attempt has failed
      */
     boolean awaitReturn(String key, Duration timeout, Runnable wakeUp) throws KeplerException, InterruptedException {
         if (!UploadPath.isPossibleKey(key)) {
@@ -145,7 +145,7 @@ final class SweepSchedule {
                 }
             }
             SweepState state = turns.read().state();
-            boolean isOpen = state.failures() > 0
+            boolean isOpen = state.reading().isInDoubt()
                     || expectsPass(state, asked, clock.now().plusSeconds(1));
             if (isOpen && !files.exists(key)) {
                 throw new UnavailableException(

@@ -166,6 +166,7 @@ record SweepState(
         pairs.put("read", Long.toString(reading.endedAt().toEpochMilli()));
         pairs.put("read_millis", Long.toString(reading.took().toMillis()));
         pairs.put("reading", Long.toString(reading.openSince().toEpochMilli()));
+        pairs.put("in_doubt", reading.isInDoubt() ? "1" : "0");
         last.ifPresent(sweep -> {
             pairs.put("began", Long.toString(sweep.time().toEpochMilli()));
             pairs.put("millis", Long.toString(sweep.duration().toMillis()));
@@ -198,7 +199,8 @@ record SweepState(
                         Instant.ofEpochMilli(number(notes, "learned")),
                         Instant.ofEpochMilli(number(notes, "read")),
                         Duration.ofMillis(number(notes, "read_millis")),
-                        Instant.ofEpochMilli(number(notes, "reading"))));
+                        Instant.ofEpochMilli(number(notes, "reading")),
+                        number(notes, "in_doubt") > 0));
     }
 
     /** Returns 0 for a note that is missing or malformed. The state only schedules work, so a fresh start does no harm. */

@@ -61,6 +61,10 @@ final class SweepTally {
         }
     }
 
+    long failures() {
+        return failures;
+    }
+
     SweepReport report(Instant began, Instant ended) {
         String text = problem.isEmpty() && failures > 0
                 ? "the next sweep tries " + failures + " failed files again. The first could not be " + firstFailure

@@ -50,7 +50,7 @@ final class SweepTurns {
     /** Claims the path, runs the work, and stores its outcome. Empty if another instance was faster. */
     Optional<SweepReport> run(Seen seen, Sweep.Kind kind) throws KeplerException, InterruptedException {
         TrashBucket.prepare(settings.cluster(), path);
-        Turn turn = new Turn(seen);
+        Turn turn = new Turn(seen, kind);
         FileInfo claim;
         try {
             SweepState claimed = seen.state().claimed(clock.now());
@@ -140,12 +140,15 @@ final class SweepTurns {
 
     /** One claim of this instance. Confined to the thread of its sweep. */
     private final class Turn implements Sweep.Claim {
+        private final Sweep.Kind kind;
         private Seen seen;
         private boolean hasMoved;
         private UnaryOperator<LastReading> reading = UnaryOperator.identity();
+        private boolean hasAnswered;
 
-        Turn(Seen seen) {
+        Turn(Seen seen, Sweep.Kind kind) {
             this.seen = seen;
+            this.kind = kind;
         }
 
         /** The state says that files move before the first one does. So they get their second look after a crash too. */
@@ -162,6 +165,16 @@ final class SweepTurns {
         @Override
         public void hasRead(Instant began, Duration took, boolean isInLedger) {
             reading = before -> before.ended(began, took, isInLedger);
+        }
+
+        @Override
+        public void hasAnswered() {
+            hasAnswered = true;
+        }
+
+        /** A reading brings no file back, so it ends no doubt. */
+        private LastReading after(LastReading before) {
+            return reading.apply(before).withDoubt(!hasAnswered || (kind == Sweep.Kind.READING && before.isInDoubt()));
         }
 
         /**
@@ -196,7 +209,7 @@ final class SweepTurns {
         void end(UnaryOperator<SweepState> outcome) {
             boolean isInterrupted = Thread.interrupted();
             try {
-                update(state -> outcome.apply(state.with(reading.apply(state.reading()))));
+                update(state -> outcome.apply(state.with(after(state.reading()))));
             } catch (KeplerException endsByItself) {
                 // The claim expires, and the work is still due then.
             } finally {

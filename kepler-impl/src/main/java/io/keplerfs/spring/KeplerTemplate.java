@@ -337,7 +337,7 @@ public class KeplerTemplate {
      * or picture runs no script in the origin of the application.
      *
      * <p>If the file is in the trash of {@code kepler.uploads}, the call waits up to 30 s for a reading of the keys, and serves the file if
-     * a row names it. It fails as unavailable if too many downloads wait, if the reading is late, or if the sweeps have a problem.
+     * a row names it. It fails as unavailable if too many downloads wait, or if the reading is late or fails.
      *
      * @param request a parameter of the controller's method, which Spring MVC fills in
      * @throws NotFoundException if the file does not exist

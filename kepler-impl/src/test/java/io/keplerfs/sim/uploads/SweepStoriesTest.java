@@ -473,6 +473,32 @@ class SweepStoriesTest {
                 .hasCauseInstanceOf(UnavailableException.class);
     }
 
+    @Test
+    void aDownloadIsUnavailableAfterAFailedReading() {
+        oneFileLosesItsRow();
+        call(sweeper::sweep);
+        VirtualSweeper daily = running(newSweeper(PATH, Duration.ofDays(1)));
+        world.pass(ofSeconds(140));
+        isDatabaseDown = true;
+        afterQuery = () -> world.threads.sleep(ofSeconds(30));
+        daily.requestReading();
+        world.pass(ofSeconds(100));
+
+        assertThatThrownBy(() -> call(() -> daily.awaitReturn("documents/unused", ofSeconds(30))))
+                .hasCauseInstanceOf(UnavailableException.class);
+    }
+
+    @Test
+    void aDownloadGetsItsAnswerWhileTheSweepWaitsForAConfirmation() {
+        oneFileIsInTheTrash();
+        name();
+        world.pass(AFTER.multipliedBy(2));
+        assertThat(sweeper.lastSweep().orElseThrow().problem()).isPresent();
+
+        assertThat(call(() -> sweeper.awaitReturn("documents/unused", ofSeconds(30))))
+                .isFalse();
+    }
+
     /** Leaves "unused" in the trash, and a sweeper that runs. */
     private void oneFileIsInTheTrash() {
         oneFileLosesItsRow();
