@@ -51,7 +51,8 @@ public final class RestorePlan {
 
     /** Follows each advice to apply the settings of a backup. */
     public static final String RISK_OF_APPLYING =
-            "--apply-settings also sets the grants of the backup. That can make private files public if you have revoked a grant since,"
+            "Unless you restore to a time, --apply-settings sets the expiry rules of the backup, which can delete files. "
+                    + "It also sets the grants of the backup. That can make private files public if you have revoked a grant since,"
                     + " or if the bucket gets or has files that a grant was not meant for, such as those of an earlier time";
 
     public static final String REGION = "s3.location";
@@ -267,9 +268,8 @@ public final class RestorePlan {
     void requireDenials() throws PreconditionFailedException {
         if (provider.lacksDenialOfReads(backup.bucket, original, name, present)) {
             throw new PreconditionFailedException("the policy of the backup has a Deny of reads that " + name
-                    + " lacks, so no file was restored. Add that statement to its policy, at least during the restore."
-                    + " That needs the permissions read, write and buckets. --apply-settings adds it with the other settings"
-                    + " of the backup, whose expiry rules can delete files. " + RISK_OF_APPLYING);
+                    + " lacks, so no file was restored. Add that statement to its policy, or pass --apply-settings."
+                    + " Either needs the permissions read, write and buckets. " + RISK_OF_APPLYING);
         }
     }
 
