@@ -38,6 +38,8 @@ import org.junit.jupiter.params.provider.CsvSource;
 class EncryptedSalvageTest {
     private static final SecretKey KEY = new SecretKeySpec(random(32), "AES");
     private static final PutOptions PUT = PutOptions.defaults();
+    private static final String PUBLIC = """
+            {"Statement":[{"Effect":"Allow","Principal":"*","Action":"s3:GetObject","Resource":"*"}]}""";
 
     @TempDir
     private Path home;
@@ -80,7 +82,7 @@ class EncryptedSalvageTest {
     @Test
     void aBucketThatExistsStaysClosedAndEncryptsUntilTheSettingsAreAskedFor() throws IOException {
         try (KeplerNode lost = start("lost", false)) {
-            lost.cluster().createBucket("docs", BucketSettings.DEFAULTS.withNote("s3.policy", "{}"));
+            lost.cluster().createBucket("docs", BucketSettings.DEFAULTS.withNote("s3.policy", PUBLIC));
             lost.cluster().bucket("docs").put("a", random(9), PUT.withNotes(Notes.NONE.with("s3.acl", "READ:*all")));
         }
         try (Salvage salvage = Salvage.open(List.of(home.resolve("lost")));
@@ -101,7 +103,7 @@ class EncryptedSalvageTest {
             assertThat(cluster.bucket("docs").get("a")).isEqualTo(random(9));
 
             salvage.restoreWithSettingsInto(cluster, result -> {});
-            assertThat(cluster.bucketInfo("docs").settings()).isEqualTo(closed.withNote("s3.policy", "{}"));
+            assertThat(cluster.bucketInfo("docs").settings()).isEqualTo(closed.withNote("s3.policy", PUBLIC));
         }
     }
 
