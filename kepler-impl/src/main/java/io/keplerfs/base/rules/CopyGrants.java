@@ -112,8 +112,8 @@ public enum CopyGrants implements UnaryOperator<Notes> {
                     .filter(both -> Policy.stored(targetName, both).denialsOfReads() > present)
                     .isPresent();
         } catch (MalformedPolicyException | JsonParseException deniesEverything) {
-            return !Objects.equals(
-                    wanted.notes().get(S3Notes.POLICY), target.notes().get(S3Notes.POLICY));
+            String policy = wanted.notes().get(S3Notes.POLICY);
+            return policy != null && !policy.equals(target.notes().get(S3Notes.POLICY));
         }
     }
 
