@@ -23,6 +23,8 @@ import io.keplerfs.restore.RestorePlan;
 import io.keplerfs.work.Retry;
 import java.io.IOException;
 import java.time.Duration;
+import java.time.Instant;
+import java.time.temporal.ChronoUnit;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Objects;
@@ -40,6 +42,9 @@ import org.jspecify.annotations.Nullable;
  */
 public final class PlacedCopy implements InnerCopy {
     private static final Duration LOOK_EVERY = Duration.ofSeconds(2);
+
+    /** The date of a backup is some seconds behind its last copies. */
+    private static final Duration LAST_COPIES_WITHIN = Duration.ofMinutes(1);
 
     /** Opens the copies at a place. */
     public interface Opener {
@@ -292,6 +297,7 @@ public final class PlacedCopy implements InnerCopy {
     @Override
     public Restored restoreWithAdvice(RestoreOptions how, Consumer<Finding> listener) throws IOException {
         search.requireOneCandidate();
+        requireKeptUp(how);
         return copy().restoreWithAdvice(how, listener);
     }
 
@@ -299,7 +305,30 @@ public final class PlacedCopy implements InnerCopy {
     public Restored restoreWithAdvice(RestoreOptions how, Consumer<Finding> listener, Consumer<String> warnings)
             throws IOException {
         search.requireOneCandidate();
+        requireKeptUp(how);
         return copy().restoreWithAdvice(how, listener, warnings);
+    }
+
+    /** After a downgrade, the earlier release has backed up only the roots. So the copies in a folder lack all changes since. */
+    private void requireKeptUp(RestoreOptions how) throws IOException {
+        Place found = search.place();
+        if (found.home.isEmpty() || found.place.isRoot()) {
+            return;
+        }
+        BackupHome home = found.home.get();
+        Optional<Instant> ofEarlierRelease = asThrown(() -> home.claimAt(home.root()))
+                .filter(SiteClaim::bypassesCatalog)
+                .map(SiteClaim::writtenAt);
+        Optional<Instant> savedAt = ofEarlierRelease.isEmpty()
+                ? Optional.empty()
+                : summary().map(Summary::settingsAt).filter(ofEarlierRelease.get()::isAfter);
+        Optional<Instant> latest =
+                savedAt.map(time -> time.plus(LAST_COPIES_WITHIN).truncatedTo(ChronoUnit.SECONDS));
+        if (latest.isPresent() && how.time().map(latest.get()::isBefore).orElse(true)) {
+            throw new PreconditionFailedException("an earlier release has run since the backup last saved "
+                    + search.name() + ". A restore would undo the later changes, also deletes and revoked grants."
+                    + " To give those up, restore with --to " + latest.get());
+        }
     }
 
     @Override

@@ -236,6 +236,41 @@ class BackupByHandTest {
     }
 
     @Test
+    void copiesThatTheLastReleaseHasNotKeptUpComeBackOnlyAsOfTheirDate() throws Exception {
+        try (KeplerNode offsite = KeplerNode.start(KeplerOptions.inMemory("offsite", InMemoryNetwork.create())
+                .httpPort(0)
+                .build())) {
+            Target target = Target.kepler(
+                            "offsite", offsite.httpUri().orElseThrow().toString(), "", "")
+                    .withBucket("copy");
+            offsite.cluster()
+                    .createBucket("copy", BucketSettings.DEFAULTS.withVersioning(BucketSettings.Versioning.ON));
+            try (KeplerNode lost = start("lost", target, "offsite")) {
+                lost.cluster().createBucket("exports").put("b", new byte[2]);
+                await().atMost(PATIENCE)
+                        .until(() -> offsite.cluster().bucket("copy").exists(".kepler/buckets/exports/b"));
+                awaitMirrors(lost);
+            }
+            Instant dayAfter = Instant.now().plus(Duration.ofDays(1));
+            LastReleaseClaim.write(offsite.cluster(), "copy", dayAfter);
+
+            try (KeplerNode next = start("next", target, KeplerOptions.NO_BACKUP)) {
+                MirrorCopy.RestoreOptions current = MirrorCopy.RestoreOptions.defaults();
+                assertThatThrownBy(() -> restore(next, "exports", target, current.withTime(dayAfter)))
+                        .hasMessageContaining("an earlier release has run");
+                String refusal = assertThatThrownBy(() -> restore(next, "exports", target, current))
+                        .hasMessageContaining("an earlier release has run")
+                        .actual()
+                        .getMessage();
+
+                Instant advised = Instant.parse(refusal.substring(refusal.lastIndexOf(' ') + 1));
+                restore(next, "exports", target, current.withTime(advised));
+                assertThat(next.cluster().bucket("exports").get("b")).hasSize(2);
+            }
+        }
+    }
+
+    @Test
     void commandsFindTheFolderOfABucketAndAdoptNoOtherCopies() throws Exception {
         try (KeplerTestCluster offsite = KeplerTestCluster.startWithS3(1)) {
             Target target = targetWith(offsite, "files", "photos");
