@@ -294,8 +294,22 @@ public final class FileJoiner {
 
     private CompletableFuture<FileInfo> copy(
             String bucket, String key, StoredRange source, PutOptions given, QuotaCredit credit, CallContext call) {
-        return describe(bucket, key, source, given)
+        return saveClaim(source, given, call)
+                .thenCompose(saved -> describe(bucket, key, source, given))
                 .thenCompose(options -> Futures.start(() -> copyDescribed(bucket, key, source, options, credit, call)));
+    }
+
+    /**
+     * A restore completes a move whose copy the backup has. In a bucket with versions, it can tell the source from one that a user has
+     * brought back only by its claim, so the backup needs that before the copy.
+     */
+    private CompletableFuture<?> saveClaim(StoredRange source, PutOptions options, CallContext call) {
+        RegisterKey file = source.register();
+        return call.awaitsBackup()
+                        && isMove(source, options)
+                        && buckets.known(file.bucket()).keepsVersions()
+                ? call.saveFirst(BucketNames.bucketOf(file.bucket()), file.key())
+                : completedFuture(true);
     }
 
     private CompletableFuture<FileInfo> copyDescribed(

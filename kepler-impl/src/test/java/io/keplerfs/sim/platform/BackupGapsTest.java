@@ -235,6 +235,32 @@ class BackupGapsTest {
         });
     }
 
+    @ParameterizedTest
+    @ValueSource(strings = {"job", "finished"})
+    void anInterruptedMoveInABucketWithVersionsComesBackUnderOneName(String stalled) {
+        play(withBackup(false), run -> {
+            CatalogScenes scenes = new CatalogScenes(run);
+            scenes.askAsApplication(cluster ->
+                    cluster.changeBucket(World.BUCKET, now -> now.withVersioning(BucketSettings.Versioning.ON)));
+            done(run, bucket -> bucket.putAsync("job", new byte[1]));
+            run.offsite().stalled.add(stalled);
+            assertThat(failureOf(run, any(run), bucket -> SavedWritesTest.move(bucket, "job", "finished")))
+                    .isPresent();
+            loseAll(run);
+            run.offsite().stalled.clear();
+            if (stalled.equals("finished")) {
+                run.offsite().applyLateWrites();
+            }
+
+            new BackupScenes(run).replaceCluster(3);
+
+            boolean hasSource =
+                    scenes.ask(cluster -> cluster.bucket(World.BUCKET).exists("job"));
+            boolean hasCopy = scenes.ask(cluster -> cluster.bucket(World.BUCKET).exists("finished"));
+            assertThat(hasSource).isNotEqualTo(hasCopy);
+        });
+    }
+
     @Test
     void aMoveInSingleStepsDoesNotSucceedWhileTheBackupLacksItsCopy() {
         play(withBackup(false), run -> {
