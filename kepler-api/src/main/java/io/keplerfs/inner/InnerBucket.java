@@ -151,6 +151,17 @@ public interface InnerBucket extends Bucket, InnerNotes {
                 new InvalidRequestException("only a node reads the whole state of a key"));
     }
 
+    /** Reads the record of this bucket, never from a cache, and without waiting for its creation. Only an embedded bucket can. */
+    default BucketRevision revision() throws KeplerException {
+        return Waiting.forResult(Waiting.withoutCallbackExecutor(this).revisionAsync());
+    }
+
+    /** Async twin of {@link #revision}. */
+    default CompletableFuture<BucketRevision> revisionAsync() {
+        return CompletableFuture.failedFuture(
+                new InvalidRequestException("only a node reads the revision of a bucket"));
+    }
+
     /**
      * Repeats a delete of another cluster. Unlike a delete, it leaves the trash alone. Only an embedded bucket can.
      *

@@ -42,7 +42,6 @@ public record FollowEnvironment(
     public BackupEnvironment forBackup(Supplier<CompletableFuture<Map<String, Quota>>> quotas) {
         return new BackupEnvironment(
                 cluster,
-                newest,
                 quotas,
                 node,
                 clock,

@@ -5,12 +5,13 @@ import io.keplerfs.BucketInfo;
 import io.keplerfs.KeplerCluster;
 import io.keplerfs.KeplerException;
 import io.keplerfs.NotFoundException;
-import io.keplerfs.Waiting;
 import io.keplerfs.admin.Quota;
 import io.keplerfs.backup.site.Site;
 import io.keplerfs.backup.site.SitePlace;
 import io.keplerfs.follow.targets.FollowClock;
 import io.keplerfs.follow.targets.TargetLink;
+import io.keplerfs.inner.BucketRevision;
+import io.keplerfs.inner.InnerBucket;
 import io.keplerfs.lock.Lease;
 import io.keplerfs.lock.LeaseOptions;
 import io.keplerfs.values.Target;
@@ -25,13 +26,11 @@ import java.util.function.Supplier;
  * What a {@link BackupSetup} gets from its node, or from the simulator. Its calls block.
  *
  * @param cluster serves calls also while those of the application are refused
- * @param newest reads a bucket, never from a cache, and without waiting for its creation
  * @param quotas lists all buckets, each with its quota
  * @param node its label
  */
 public record BackupEnvironment(
         KeplerCluster cluster,
-        Function<String, CompletableFuture<BucketInfo>> newest,
         Supplier<CompletableFuture<Map<String, Quota>>> quotas,
         String node,
         FollowClock clock,
@@ -55,8 +54,12 @@ public record BackupEnvironment(
     }
 
     Optional<BucketInfo> find(String bucket) throws KeplerException {
+        return revisionOf(bucket).map(BucketRevision::info);
+    }
+
+    Optional<BucketRevision> revisionOf(String bucket) throws KeplerException {
         try {
-            return Optional.of(Waiting.forResult(newest.apply(bucket)));
+            return Optional.of(InnerBucket.require(cluster.bucket(bucket)).revision());
         } catch (NotFoundException missing) {
             return Optional.empty();
         }
@@ -67,7 +70,6 @@ public record BackupEnvironment(
         if (found.isPresent()) {
             return found.get();
         }
-        cluster.createBucket(bucket);
-        return Waiting.forResult(newest.apply(bucket));
+        return InnerBucket.require(cluster.createBucket(bucket)).revision().info();
     }
 }

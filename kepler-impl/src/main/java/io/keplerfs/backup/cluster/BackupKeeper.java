@@ -332,7 +332,7 @@ public final class BackupKeeper {
             }
             return LOOK_EVERY;
         } else if (isRequested || isLeaseDue || isOutdated(state.orElseThrow(), update)) {
-            BackupState updated = update.run();
+            BackupState updated = update.run(isRequested);
             learn(update.self(), Optional.of(updated));
             hasUpdated = true;
             return LOOK_EVERY;

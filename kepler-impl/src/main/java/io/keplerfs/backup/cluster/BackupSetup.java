@@ -174,7 +174,7 @@ public final class BackupSetup {
                 new RestoreSources(plan, environment, own, keeper.leaseWatch()).find(host, stage.restore.isPresent());
         if (sources.isEmpty()) {
             // The backup has its lineage before the cluster has its first file.
-            BackupState first = CatalogUpdate.of(plan, environment, own).run();
+            BackupState first = CatalogUpdate.of(plan, environment, own).run(/* isAwaited= */ false);
             if (!first.refusal().isEmpty()) {
                 throw new OperatorNeededException(first.refusal());
             }

@@ -16,6 +16,7 @@ import io.keplerfs.backup.site.StoredPlace;
 import io.keplerfs.base.notes.FollowRule;
 import io.keplerfs.follow.feed.SystemBucket;
 import io.keplerfs.follow.targets.TargetDownException;
+import io.keplerfs.inner.BucketRevision;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
@@ -77,21 +78,30 @@ final class BucketPlacement {
         return entries.values();
     }
 
-    /** @param known the buckets that the cluster has had. Any other one may be missing because the cluster has lost a part of its past */
-    void follow(CatalogContent content, List<String> known) throws IOException {
+    /**
+     * @param known the buckets that the cluster has had. Any other one may be missing because the cluster has lost a part of its past
+     * @param isAwaited whether a change waits for the catalog. Otherwise a new revision alone changes no entry, because each round of
+     *     expiry makes one, and targets limit the versions of an object
+     */
+    void follow(CatalogContent content, List<String> known, boolean isAwaited) throws IOException {
         for (String name : known) {
             Entry entry = entries.get(name);
             if (entry != null && entry.exists()) {
-                recordDelete(entry, Optional.ofNullable(content.whole().get(name)));
+                recordDelete(
+                        entry, Optional.ofNullable(content.whole().get(name)).map(BucketRevision::info));
             }
         }
         for (String name : Stream.concat(plan.buckets().stream(), content.buckets().keySet().stream())
                 .distinct()
                 .toList()) {
             BucketConfig bucket = content.buckets().get(name);
-            BucketInfo whole = content.whole().get(name);
+            BucketRevision whole = content.whole().get(name);
             if (bucket != null && whole != null) {
-                place(bucket, whole);
+                long revision = Optional.ofNullable(entries.get(name))
+                        .filter(listed -> !isAwaited && listed.bucket().equals(bucket))
+                        .map(Entry::revision)
+                        .orElse(whole.number());
+                place(bucket, whole.info(), revision);
             }
         }
     }
@@ -122,13 +132,13 @@ final class BucketPlacement {
         entries.computeIfPresent(name, (same, entry) -> entry.isAtRoot() ? entry.in(State.DELETED) : null);
     }
 
-    private void place(BucketConfig bucket, BucketInfo whole) throws IOException {
+    private void place(BucketConfig bucket, BucketInfo whole, long revision) throws IOException {
         Optional<Entry> listed = Optional.ofNullable(entries.get(whole.name()));
         boolean isSame = listed.filter(entry ->
                         entry.exists() && entry.bucket().info().createdAt().equals(whole.createdAt()))
                 .isPresent();
         if (isSame && listed.orElseThrow().state() == State.CLAIMED) {
-            put(new Entry(listed.orElseThrow().isAtRoot(), State.CLAIMED, bucket));
+            put(new Entry(listed.orElseThrow().isAtRoot(), State.CLAIMED, revision, bucket));
             return;
         }
         boolean isAtRoot = listed.isPresent() ? listed.get().isAtRoot() : getsRoot(whole);
@@ -141,7 +151,7 @@ final class BucketPlacement {
             isSame = false;
             claim = home.claimAt(home.placeOf(whole.name(), false));
         }
-        Entry entry = new Entry(isAtRoot, State.LISTED, bucket);
+        Entry entry = new Entry(isAtRoot, State.LISTED, revision, bucket);
         if (claim.filter(found -> found.isOf(whole)).isPresent()) {
             put(entry.in(State.CLAIMED));
         } else if (!isSame

@@ -4,12 +4,15 @@ import static io.keplerfs.base.wire.Codec.BOOLEAN;
 import static io.keplerfs.base.wire.Codec.LONG;
 import static io.keplerfs.base.wire.Codec.TEXT;
 
+import io.keplerfs.BucketInfo;
+import io.keplerfs.BucketSettings;
 import io.keplerfs.admin.Quota;
 import io.keplerfs.backup.config.ClusterConfig.BucketConfig;
 import io.keplerfs.backup.config.ConfigJson;
 import io.keplerfs.backup.config.SealedKeys;
 import io.keplerfs.backup.mirror.SiteClaim;
 import io.keplerfs.base.wire.Codec;
+import io.keplerfs.inner.BucketRevision;
 import java.time.Instant;
 import java.util.Collection;
 import java.util.Comparator;
@@ -24,7 +27,8 @@ import java.util.stream.Stream;
  *
  * <pre>
  * {"format":1,"lineage":UUID,"generation":2,"clusters":[UUID,UUID],"owners":["5f0c..."],"writtenAt":1767225600000,
- *  "buckets":[{"root":true,"state":"claimed","bucket":{...}}],"keys":["-----BEGIN KEPLERFS CONFIGURATION-----..."]}
+ *  "buckets":[{"root":true,"state":"claimed","revision":115817712844800000,"bucket":{...}}],
+ *  "keys":["-----BEGIN KEPLERFS CONFIGURATION-----..."]}
  * </pre>
  *
  * <p>Each {@code bucket} is written as in an export of the configuration.
@@ -49,6 +53,7 @@ record Catalog(
     private static final Codec<Entry> ENTRY = Codec.object(json -> new Entry(
             json.field("root", Entry::isAtRoot, BOOLEAN),
             json.field("state", Entry::state, Codec.word(State.class)),
+            json.fieldUnless(BucketRevision.UNKNOWN, "revision", Entry::revision, LONG),
             json.field("bucket", Entry::bucket, ConfigJson.BUCKET)));
 
     static final Codec<Catalog> JSON = Codec.object(json -> {
@@ -76,8 +81,11 @@ record Catalog(
         DELETED
     }
 
-    /** @param isAtRoot false if its copies are below {@code .kepler/buckets/}, beside the catalog */
-    record Entry(boolean isAtRoot, State state, BucketConfig bucket) {
+    /**
+     * @param isAtRoot false if its copies are below {@code .kepler/buckets/}, beside the catalog
+     * @param revision of the settings, see {@link BucketRevision}
+     */
+    record Entry(boolean isAtRoot, State state, long revision, BucketConfig bucket) {
         String name() {
             return bucket.info().name();
         }
@@ -87,12 +95,16 @@ record Catalog(
         }
 
         Entry in(State other) {
-            return new Entry(isAtRoot, other, bucket);
+            return new Entry(isAtRoot, other, revision, bucket);
         }
 
         /** For a bucket of which only the claim tells. */
         static Entry of(SiteClaim claim) {
-            return new Entry(true, State.CLAIMED, new BucketConfig(claim.bucket(), Quota.NONE, List.of()));
+            return new Entry(
+                    true,
+                    State.CLAIMED,
+                    BucketRevision.UNKNOWN,
+                    new BucketConfig(claim.bucket(), Quota.NONE, List.of()));
         }
     }
 
@@ -118,6 +130,16 @@ record Catalog(
 
     Optional<Entry> find(String bucket) {
         return entries.stream().filter(entry -> entry.name().equals(bucket)).findAny();
+    }
+
+    /** The claim and the catalog are written apart, so either can lack the last change. */
+    BucketSettings latestSettings(Entry entry, SiteClaim claim) {
+        BucketInfo listed = entry.bucket().info();
+        long ofClaim = claim.revision().orElse(entry.revision());
+        boolean isClaimLater = claim.isOf(listed) && ofClaim != entry.revision()
+                ? ofClaim > entry.revision()
+                : claim.writtenAt().toEpochMilli() > writtenMillis;
+        return isClaimLater ? claim.bucket().settings() : listed.settings();
     }
 
     Catalog adoptedBy(UUID cluster) {

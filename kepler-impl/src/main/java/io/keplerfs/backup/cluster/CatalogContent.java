@@ -13,6 +13,7 @@ import io.keplerfs.backup.config.ConfigJson;
 import io.keplerfs.backup.config.SavedKeys;
 import io.keplerfs.base.notes.FollowRule;
 import io.keplerfs.base.notes.ReservedNotes;
+import io.keplerfs.inner.BucketRevision;
 import io.keplerfs.restore.RestorePlan;
 import io.keplerfs.values.Target;
 import java.util.List;
@@ -28,19 +29,20 @@ import java.util.stream.Stream;
  * @param whole the same buckets with all their notes
  */
 record CatalogContent(
-        Map<String, BucketConfig> buckets, Map<String, BucketInfo> whole, SavedKeys keys, List<String> ownerTags) {
+        Map<String, BucketConfig> buckets, Map<String, BucketRevision> whole, SavedKeys keys, List<String> ownerTags) {
 
     static CatalogContent read(BackupPlan plan, Target target, BackupEnvironment environment) throws KeplerException {
         Map<String, BucketConfig> buckets = new TreeMap<>();
-        Map<String, BucketInfo> whole = new TreeMap<>();
+        Map<String, BucketRevision> whole = new TreeMap<>();
         for (Map.Entry<String, Quota> listed :
                 Waiting.forResult(environment.quotas().get()).entrySet()) {
-            Optional<BucketInfo> found = target.allows(listed.getKey())
-                    ? environment.find(listed.getKey()).filter(info -> !ReservedNotes.isSystem(info))
+            String name = listed.getKey();
+            Optional<BucketRevision> found = target.allows(name)
+                    ? environment.revisionOf(name).filter(bucket -> !ReservedNotes.isSystem(bucket.info()))
                     : Optional.empty();
-            found.ifPresent(info -> {
-                whole.put(info.name(), info);
-                buckets.put(info.name(), configOf(info, listed.getValue(), target));
+            found.ifPresent(bucket -> {
+                whole.put(name, bucket);
+                buckets.put(name, configOf(bucket.info(), listed.getValue(), target));
             });
         }
         return new CatalogContent(buckets, whole, SavedKeys.of(environment.cluster()), plan.ownerTags());
@@ -62,6 +64,7 @@ record CatalogContent(
 
     List<String> withoutMirrorTo(Target target) {
         return whole.values().stream()
+                .map(BucketRevision::info)
                 .filter(info -> FollowRule.in(info.settings(), target.name()).isEmpty())
                 .map(BucketInfo::name)
                 .toList();

@@ -22,6 +22,7 @@ import io.keplerfs.follow.feed.SystemBucket;
 import io.keplerfs.follow.targets.OperatorNeededException;
 import io.keplerfs.follow.targets.TargetDownException;
 import io.keplerfs.follow.targets.TargetLink;
+import io.keplerfs.inner.BucketRevision;
 import io.keplerfs.inner.UploadPath;
 import io.keplerfs.lock.LeaseOptions;
 import io.keplerfs.restore.RestoreDestination;
@@ -64,14 +65,25 @@ record CatalogUpdate(BackupPlan plan, BackupEnvironment environment, OwnCluster 
         return new CatalogUpdate(plan, environment, own, plan.backup().orElseThrow(), self);
     }
 
-    /** The result has a refusal if another cluster owns the backup. */
-    BackupState run() throws IOException {
-        return inTurn(link -> update(link, /* withBuckets= */ true));
+    /** What an update brings up to date. */
+    private enum Scope {
+        LEASE,
+        BUCKETS,
+        AWAITED_BUCKETS
+    }
+
+    /**
+     * The result has a refusal if another cluster owns the backup.
+     *
+     * @param isAwaited whether a change waits for this update
+     */
+    BackupState run(boolean isAwaited) throws IOException {
+        return inTurn(link -> update(link, isAwaited ? Scope.AWAITED_BUCKETS : Scope.BUCKETS));
     }
 
     /** Only renews the lease, because the buckets of a cluster that restores say nothing yet. */
     BackupState renew() throws IOException {
-        return inTurn(link -> update(link, /* withBuckets= */ false));
+        return inTurn(link -> update(link, Scope.LEASE));
     }
 
     /** Makes this cluster the owner of a backup whose lease has ended. It can be repeated. */
@@ -112,7 +124,8 @@ record CatalogUpdate(BackupPlan plan, BackupEnvironment environment, OwnCluster 
         return result.get(0);
     }
 
-    private BackupState update(TargetLink link, boolean withBuckets) throws IOException {
+    private BackupState update(TargetLink link, Scope scope) throws IOException {
+        boolean withBuckets = scope != Scope.LEASE;
         Optional<BackupState> before = BackupState.read(environment.cluster(), target);
         List<BackupHome> homes = BackupHome.candidates(
                 link,
@@ -147,7 +160,7 @@ record CatalogUpdate(BackupPlan plan, BackupEnvironment environment, OwnCluster 
         if (!withBuckets || !state.refusal().isEmpty()) {
             return state;
         }
-        Listed listed = list(seen, state.listed());
+        Listed listed = list(seen, state.listed(), scope);
         return listed.equals(state.listed()) ? state : store(state.with(listed));
     }
 
@@ -245,22 +258,22 @@ record CatalogUpdate(BackupPlan plan, BackupEnvironment environment, OwnCluster 
     }
 
     /** The catalog lists a bucket before its mirror begins, so a restore knows of every copy. */
-    private Listed list(Seen first, Listed before) throws IOException {
+    private Listed list(Seen first, Listed before, Scope scope) throws IOException {
         CatalogContent content = CatalogContent.read(plan, target, environment);
         BucketPlacement placement = new BucketPlacement(plan, environment, first.home(), first.catalog());
         List<String> known = before.forcedEpoch() == own.forcedEpoch() ? before.buckets() : List.of();
-        placement.follow(content, known);
+        placement.follow(content, known, scope == Scope.AWAITED_BUCKETS);
         Seen seen = write(first, placement, content);
         placement.emptyPlaces();
         seen = write(seen, placement, content);
         for (Catalog.Entry entry : seen.catalog().entries()) {
-            BucketInfo bucket = content.whole().get(entry.name());
+            BucketRevision bucket = content.whole().get(entry.name());
             if (bucket != null && entry.exists()) {
                 // An adoption knows the buckets before it has written anything about them.
                 if (before.digest().isEmpty() || !known.contains(entry.name())) {
                     seen.home().signpost(seen.home().placeOf(entry));
                 }
-                declareMirror(bucket, entry.isAtRoot(), placement.moved.contains(entry.name()));
+                declareMirror(bucket.info(), entry.isAtRoot(), placement.moved.contains(entry.name()));
             }
         }
         return new Listed(

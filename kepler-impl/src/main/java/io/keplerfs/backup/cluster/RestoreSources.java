@@ -1,6 +1,5 @@
 package io.keplerfs.backup.cluster;
 
-import io.keplerfs.BucketInfo;
 import io.keplerfs.BucketSettings;
 import io.keplerfs.backup.cluster.BackupHome.Seen;
 import io.keplerfs.backup.cluster.BackupKeeper.Outlook;
@@ -9,17 +8,13 @@ import io.keplerfs.backup.mirror.SiteClaim;
 import io.keplerfs.backup.site.SiteKeys;
 import io.keplerfs.backup.site.SitePlace;
 import io.keplerfs.backup.site.VersionList;
-import io.keplerfs.base.rules.CopyGrants;
 import io.keplerfs.follow.targets.OperatorNeededException;
 import io.keplerfs.follow.targets.TargetDownException;
 import io.keplerfs.follow.targets.TargetLink;
 import io.keplerfs.text.Excerpt;
-import io.keplerfs.text.S3Notes;
 import io.keplerfs.values.Target;
 import java.io.IOException;
 import java.io.InterruptedIOException;
-import java.time.Duration;
-import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Comparator;
@@ -34,14 +29,11 @@ import java.util.UUID;
 record RestoreSources(BackupPlan plan, BackupEnvironment environment, OwnCluster own, LeaseWatch watch) {
     private static final String REFUSAL = "this cluster is empty, and serves no files, because ";
 
-    /** An owner writes a change of settings into both claim and catalog within seconds. Only an earlier release writes the claim alone. */
-    private static final Duration CATALOG_FOLLOWS_WITHIN = Duration.ofMinutes(10);
-
     /**
      * The copies of one bucket at one target.
      *
      * @param claim empty if the mirror has not begun, so that there are no files
-     * @param settings those of the catalog, unless the claim is much newer, or is a newer one of an earlier release. Any newer claim adds its protections
+     * @param settings the later ones of claim and catalog
      */
     record Copies(Target target, SitePlace place, Optional<SiteClaim> claim, BucketSettings settings) {}
 
@@ -416,27 +408,9 @@ record RestoreSources(BackupPlan plan, BackupEnvironment environment, OwnCluster
                     + home.describe(place) + " has no readable " + place.folder() + SiteKeys.CLAIM
                     + ". Put its last version back, or restore by hand as docs/operating/backup.md shows");
         }
-        Instant listedAt = Instant.ofEpochMilli(seen.catalog().writtenMillis());
-        BucketSettings listed = entry.bucket().info().settings();
-        BucketSettings settings = claim.filter(found -> found.writtenAt().isAfter(listedAt))
-                .map(later ->
-                        later.bypassesCatalog() || later.writtenAt().isAfter(listedAt.plus(CATALOG_FOLLOWS_WITHIN))
-                                ? later.bucket().settings()
-                                : withProtectionsOf(later.bucket(), listed))
-                .orElse(listed);
+        BucketSettings settings = claim.map(found -> seen.catalog().latestSettings(entry, found))
+                .orElse(entry.bucket().info().settings());
         return new Copies(home.target(), place, claim, settings);
-    }
-
-    /** Either may lack the last change. The copies follow the claim, so they must get its denials and its encryption. */
-    private static BucketSettings withProtectionsOf(BucketInfo claimed, BucketSettings listed) {
-        String name = claimed.name();
-        BucketSettings closed = CopyGrants.withDenialsOf(
-                name, claimed.settings(), name, CopyGrants.withProtectionsOf(name, listed, claimed.settings()));
-        String encryption = claimed.settings().notes().get(S3Notes.ENCRYPTION);
-        boolean isLacking = !closed.notes().containsKey(S3Notes.ENCRYPTION)
-                || (closed.encryptionKey().isEmpty()
-                        && claimed.settings().encryptionKey().isPresent());
-        return encryption != null && isLacking ? closed.withNote(S3Notes.ENCRYPTION, encryption) : closed;
     }
 
     /** An empty target may be the wrong one, and the application would then answer that its files do not exist. */

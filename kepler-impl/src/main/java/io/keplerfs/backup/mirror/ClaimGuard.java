@@ -13,9 +13,12 @@ import io.keplerfs.backup.site.Site;
 import io.keplerfs.backup.site.SiteKeys;
 import io.keplerfs.backup.site.SourceNode;
 import io.keplerfs.follow.feed.Delivery;
+import io.keplerfs.follow.feed.DeliveryTurns;
 import io.keplerfs.follow.targets.OperatorNeededException;
 import io.keplerfs.follow.targets.TargetDownException;
 import io.keplerfs.follow.targets.TargetLink;
+import io.keplerfs.inner.BucketRevision;
+import io.keplerfs.inner.InnerBucket;
 import io.keplerfs.restore.ComparisonText;
 import io.keplerfs.restore.RestorePlan;
 import io.keplerfs.text.Excerpt;
@@ -34,8 +37,8 @@ import java.util.concurrent.atomic.AtomicBoolean;
  * least the first one of each run. A cluster that was put back to a snapshot has forgotten the later marks. It finds one in the claim
  * before it writes anything, or in a copy before it replaces that copy.
  *
- * <p>Only {@link #mark}, {@link #hasLastStep}, {@link #hasWritten}, {@link #requireRunning}, {@link #requireUnpromoted} and
- * {@link #requireNotNewer} run on several threads.
+ * <p>Only {@link #mark}, {@link #hasLastStep}, {@link #hasWritten}, {@link #requireRunning}, {@link #requireUnpromoted},
+ * {@link #requireNotNewer} and {@link #sendSettings} run on several threads.
  */
 public final class ClaimGuard {
     /** Each claim is one more version at the target, and servers limit the versions of one key. */
@@ -49,7 +52,8 @@ public final class ClaimGuard {
     private volatile MirrorRuns.Stored stored;
     private final SourceNode node;
     private final Bucket files;
-    private BucketInfo source;
+    private final DeliveryTurns turns;
+    private volatile BucketInfo source;
     private volatile Optional<Delivery.Position> follower = Optional.empty();
     private volatile Optional<Found> found = Optional.empty();
     private volatile MirrorRuns runs = MirrorRuns.NONE;
@@ -72,6 +76,7 @@ public final class ClaimGuard {
         this.files = cluster.bucket(source.name());
         this.site = site;
         this.link = link;
+        this.turns = new DeliveryTurns(link.clock());
         this.source = source;
         this.stored = MirrorRuns.Stored.in(cluster, source.name(), link.target().name());
     }
@@ -135,9 +140,41 @@ public final class ClaimGuard {
     }
 
     void check() throws IOException {
-        requireClaim();
-        requireCurrent(stored.read());
-        isChecked = true;
+        turns.atClaim(() -> {
+            requireClaim();
+            requireCurrent(stored.read());
+            isChecked = true;
+        });
+    }
+
+    /**
+     * Runs after a file was read, and before its copy is written. So no restore brings a file back into a bucket that lacks the
+     * denials or the encryption under which it was stored.
+     */
+    void sendSettings() throws IOException {
+        if (lacks(readSource())) {
+            turns.atClaim(() -> {
+                // Another thread may have written the claim meanwhile.
+                if (lacks(readSource())) {
+                    check();
+                    writeClaim(coverage());
+                }
+            });
+        }
+    }
+
+    /** If settings have changed and changed back, the catalog may have those in between, with a higher revision than the claim. */
+    private boolean lacks(BucketRevision newest) {
+        return hasOtherSettings(newest.info())
+                || (!ownerTags().isEmpty() && found.orElseThrow().claim().revision() < newest.number());
+    }
+
+    private BucketRevision readSource() throws IOException {
+        BucketRevision newest = InnerBucket.require(files).revision();
+        if (!newest.info().createdAt().equals(source.createdAt())) {
+            throw new IOException("the bucket was deleted and created again");
+        }
+        return newest;
     }
 
     private void checkIfSkipped() throws IOException {
@@ -283,9 +320,11 @@ public final class ClaimGuard {
     }
 
     private void takeStep() throws IOException {
-        requireClaim();
-        storeStep();
-        isChecked = true;
+        turns.atClaim(() -> {
+            requireClaim();
+            storeStep();
+            isChecked = true;
+        });
     }
 
     private void storeStep() throws IOException {
@@ -302,7 +341,13 @@ public final class ClaimGuard {
                 node.start(), found.map(seen -> seen.claim().mark().run()).orElse(""));
     }
 
+    /** A cache may have older settings than the claim, so this reads them itself. */
     private void writeClaim(MirrorClaim.Coverage coverage) throws IOException {
+        turns.atClaim(() -> writeClaim(readSource(), coverage));
+    }
+
+    private void writeClaim(BucketRevision newest, MirrorClaim.Coverage coverage) throws IOException {
+        source = newest.info();
         long serial = 1
                 + Math.max(
                         runs.serial(), found.map(seen -> seen.claim().serial()).orElse(0L));
@@ -310,7 +355,8 @@ public final class ClaimGuard {
                 .orElse(node.forcedEpoch().getAsLong());
         requireRunning();
         try {
-            MirrorClaim.of(source, mark(), serial, forcedEpoch, coverage)
+            MirrorClaim.of(newest.info(), mark(), serial, forcedEpoch, coverage)
+                    .atRevision(newest.number())
                     .ownedBy(ownerTags())
                     .write(site, found.map(Found::entry), link.clock().wall());
         } catch (PreconditionFailedException otherWriter) {

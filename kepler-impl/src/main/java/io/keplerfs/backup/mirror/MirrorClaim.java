@@ -25,6 +25,7 @@ import io.keplerfs.backup.site.StoredContent;
 import io.keplerfs.base.wire.Codec;
 import io.keplerfs.base.wire.Fields;
 import io.keplerfs.follow.targets.OperatorNeededException;
+import io.keplerfs.inner.BucketRevision;
 import io.keplerfs.json.NotesJson;
 import io.keplerfs.restore.RestorePlan;
 import java.io.IOException;
@@ -40,7 +41,8 @@ import java.util.Optional;
  * <pre>
  * {"format":1,"bucket":"photos","createdAt":1767225600000,"run":"00c0ffee00c0ffee","step":7,"serial":3,"forcedEpoch":0,
  *  "complete":true,"firstCompleteAt":1767225660000,"failedKeys":false,"indexSince":1767225660000,
- *  "owners":["5f0c..."],"keepsCatalog":true,"settings":{"versioning":"on","holds":false,"notes":{}}}
+ *  "owners":["5f0c..."],"keepsCatalog":true,"revision":115817712844800000,
+ *  "settings":{"versioning":"on","holds":false,"notes":{}}}
  * </pre>
  *
  * <p>{@code complete} says that a pass over all files has ended. Without {@code indexSince}, readers ignore the index
@@ -52,6 +54,7 @@ import java.util.Optional;
  * @param forcedEpoch the last view that an operator had forced in the source, 0 for none
  * @param ownerTags of the cluster that has this target as its {@code backup}, see {@link BackupOwner}. Earlier releases ignore and drop them
  * @param keepsCatalog whether that cluster also writes the catalog. 0.1.0-M8 does not, and drops this field
+ * @param revision of the settings. A restore compares it with that of the catalog
  */
 public record MirrorClaim(
         String bucket,
@@ -62,7 +65,8 @@ public record MirrorClaim(
         long forcedEpoch,
         Coverage coverage,
         List<String> ownerTags,
-        boolean keepsCatalog) {
+        boolean keepsCatalog,
+        long revision) {
     public MirrorClaim(
             String bucket,
             long createdMillis,
@@ -71,7 +75,17 @@ public record MirrorClaim(
             long serial,
             long forcedEpoch,
             Coverage coverage) {
-        this(bucket, createdMillis, settings, mark, serial, forcedEpoch, coverage, List.of(), false);
+        this(
+                bucket,
+                createdMillis,
+                settings,
+                mark,
+                serial,
+                forcedEpoch,
+                coverage,
+                List.of(),
+                false,
+                BucketRevision.UNKNOWN);
     }
 
     /**
@@ -152,10 +166,20 @@ public record MirrorClaim(
                 json.fieldUnless(0L, "indexSince", of -> of.coverage.indexSinceMillis, LONG));
         List<String> ownerTags = json.fieldUnless(List.of(), "owners", MirrorClaim::ownerTags, TEXT.list());
         boolean keepsCatalog = json.fieldUnless(false, "keepsCatalog", MirrorClaim::keepsCatalog, BOOLEAN);
+        long revision = json.fieldUnless(BucketRevision.UNKNOWN, "revision", MirrorClaim::revision, LONG);
         BucketSettings settings =
                 json.field("settings", MirrorClaim::settings, Codec.ofTree(NotesJson::of, NotesJson::settings));
         return new MirrorClaim(
-                bucket, createdMillis, settings, mark, serial, forcedEpoch, coverage, ownerTags, keepsCatalog);
+                bucket,
+                createdMillis,
+                settings,
+                mark,
+                serial,
+                forcedEpoch,
+                coverage,
+                ownerTags,
+                keepsCatalog,
+                revision);
     }
 
     /** @param seen the claim that it replaces */
@@ -179,12 +203,17 @@ public record MirrorClaim(
 
     public MirrorClaim withSettings(BucketSettings others) {
         return new MirrorClaim(
-                bucket, createdMillis, others, mark, serial, forcedEpoch, coverage, ownerTags, keepsCatalog);
+                bucket, createdMillis, others, mark, serial, forcedEpoch, coverage, ownerTags, keepsCatalog, revision);
     }
 
     public MirrorClaim ownedBy(List<String> tags) {
         return new MirrorClaim(
-                bucket, createdMillis, settings, mark, serial, forcedEpoch, coverage, tags, !tags.isEmpty());
+                bucket, createdMillis, settings, mark, serial, forcedEpoch, coverage, tags, !tags.isEmpty(), revision);
+    }
+
+    MirrorClaim atRevision(long number) {
+        return new MirrorClaim(
+                bucket, createdMillis, settings, mark, serial, forcedEpoch, coverage, ownerTags, keepsCatalog, number);
     }
 
     public SettingsRisk riskFor(BucketInfo other) {

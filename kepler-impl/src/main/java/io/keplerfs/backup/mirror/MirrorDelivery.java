@@ -416,6 +416,7 @@ public final class MirrorDelivery implements Delivery {
             if (isClosed) {
                 throw new IOException("the mirror begins again");
             }
+            guard.sendSettings();
             version = file.version();
             share.makeRoomFor(file.sizeBytes());
         }

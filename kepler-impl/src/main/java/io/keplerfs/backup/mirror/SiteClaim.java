@@ -6,12 +6,14 @@ import io.keplerfs.backup.site.CopyCheck;
 import io.keplerfs.backup.site.Origin;
 import io.keplerfs.backup.site.Site;
 import io.keplerfs.backup.site.SiteKeys;
+import io.keplerfs.inner.BucketRevision;
 import io.keplerfs.values.Target;
 import java.io.IOException;
 import java.time.Instant;
 import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalLong;
 import org.jspecify.annotations.NullMarked;
 
 /** What the catalog of a cluster needs to know of the {@link MirrorClaim} at a site. */
@@ -53,6 +55,13 @@ public final class SiteClaim {
     /** Whether 0.1.0-M8 has written it for its setting {@code backup}. That release leaves the catalog as it is. */
     public boolean bypassesCatalog() {
         return !claim.ownerTags().isEmpty() && !claim.keepsCatalog();
+    }
+
+    /** Empty if a release or a command that stores no revision may have written later settings than those of the catalog. */
+    public OptionalLong revision() {
+        return claim.keepsCatalog() || claim.revision() != BucketRevision.UNKNOWN
+                ? OptionalLong.of(claim.revision())
+                : OptionalLong.empty();
     }
 
     /** Whether a mirror of this very cluster has written it, also for a bucket that is gone. */

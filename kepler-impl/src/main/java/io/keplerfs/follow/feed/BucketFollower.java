@@ -2,6 +2,7 @@ package io.keplerfs.follow.feed;
 
 import io.keplerfs.Bucket;
 import io.keplerfs.BucketInfo;
+import io.keplerfs.BucketSettings;
 import io.keplerfs.Change;
 import io.keplerfs.ChangePage;
 import io.keplerfs.CorruptFileException;
@@ -291,6 +292,7 @@ public final class BucketFollower implements AutoCloseable {
         private int deliveredResumes;
 
         private @Nullable Object kept;
+        private @Nullable BucketSettings ticked;
         private boolean isCaughtUp;
         private boolean isGreeted;
         private boolean isPauseStored = true;
@@ -396,8 +398,7 @@ public final class BucketFollower implements AutoCloseable {
             Delivery open = open(source);
             admitWriters(open, source);
             if (clock.isDue(tickAtNanos)) {
-                open.tick(source);
-                tickAtNanos = clock.after(TICK_EVERY);
+                tick(open, source);
             }
             Batch current = batch == null ? next(open) : batch;
             batch = current;
@@ -407,6 +408,9 @@ public final class BucketFollower implements AutoCloseable {
             current.deliver(open, setup.crew, permit, state, failed);
             batch = null;
             permit.require();
+            if (!source.settings().equals(ticked)) {
+                tick(open, source);
+            }
             open.afterChanges(
                     state.complete.isPresent(),
                     failed.size() > failed.unacknowledgedKeys().size());
@@ -415,6 +419,12 @@ public final class BucketFollower implements AutoCloseable {
                 saveSoon();
             }
             return open;
+        }
+
+        private void tick(Delivery open, BucketInfo source) throws IOException {
+            open.tick(source);
+            ticked = source.settings();
+            tickAtNanos = clock.after(TICK_EVERY);
         }
 
         private void admitWriters(Delivery open, BucketInfo source) throws IOException {

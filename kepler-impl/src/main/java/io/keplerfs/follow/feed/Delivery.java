@@ -126,7 +126,7 @@ public interface Delivery extends AutoCloseable {
         return "";
     }
 
-    /** Runs about every ten seconds, also in a quiet bucket. */
+    /** Runs about every ten seconds, also in a quiet bucket, and after the first page that follows a change of the settings. */
     default void tick(BucketInfo source) throws IOException {}
 
     /**

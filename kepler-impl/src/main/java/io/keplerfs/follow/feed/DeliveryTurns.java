@@ -6,10 +6,11 @@ import java.time.Duration;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Semaphore;
+import java.util.concurrent.locks.ReentrantLock;
 
 /**
- * Keeps the threads of the feed and those of waiting writers apart. A thread may take a turn at the index while it has that of a key, and
- * never the other way round. Threads wait by the clock of the follower, so that a simulation can run them. Thread-safe.
+ * Keeps the threads of the feed and those of waiting writers apart. A thread takes turns only in this order: that of a key, at the index,
+ * at the claim. Threads wait by the clock of the follower, so that a simulation can run them. Thread-safe.
  */
 public final class DeliveryTurns {
     private static final Duration LOOK_EVERY = Duration.ofMillis(5);
@@ -28,6 +29,7 @@ public final class DeliveryTurns {
     private final FollowClock clock;
     private final Set<String> keysUnderWay = ConcurrentHashMap.newKeySet();
     private final Semaphore atIndex = new Semaphore(ANNOUNCERS);
+    private final ReentrantLock atClaim = new ReentrantLock();
     private volatile boolean isKeeperWaiting;
 
     public DeliveryTurns(FollowClock clock) {
@@ -43,6 +45,18 @@ public final class DeliveryTurns {
             return copying.sentBytes();
         } finally {
             keysUnderWay.remove(key);
+        }
+    }
+
+    /** One thread at a time reads or writes the claim. It may take this turn again while it has it. */
+    public void atClaim(Work work) throws IOException {
+        while (!atClaim.tryLock()) {
+            clock.pauseCall(LOOK_EVERY);
+        }
+        try {
+            work.run();
+        } finally {
+            atClaim.unlock();
         }
     }
 

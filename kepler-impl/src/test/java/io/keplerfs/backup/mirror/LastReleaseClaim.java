@@ -3,6 +3,7 @@ package io.keplerfs.backup.mirror;
 import io.keplerfs.KeplerCluster;
 import io.keplerfs.backup.site.Site;
 import io.keplerfs.backup.site.SiteKeys;
+import io.keplerfs.inner.BucketRevision;
 import java.io.IOException;
 import java.time.Instant;
 import java.util.Optional;
@@ -23,7 +24,8 @@ public final class LastReleaseClaim {
                         last.forcedEpoch(),
                         last.coverage(),
                         last.ownerTags(),
-                        false)
+                        false,
+                        BucketRevision.UNKNOWN)
                 .write(site, site.stat(SiteKeys.CLAIM, Optional.empty()), now);
     }
 }

@@ -17,6 +17,7 @@ import static org.mockito.Mockito.doThrow;
 import static org.mockito.Mockito.mock;
 
 import io.keplerfs.Bucket;
+import io.keplerfs.BucketInfo;
 import io.keplerfs.BucketSettings;
 import io.keplerfs.Change;
 import io.keplerfs.ChangePage;
@@ -43,8 +44,11 @@ import io.keplerfs.base.notes.FollowRule;
 import io.keplerfs.follow.targets.KeyRefusedException;
 import io.keplerfs.follow.targets.OperatorNeededException;
 import io.keplerfs.follow.targets.TargetDownException;
+import io.keplerfs.inner.InnerBucket;
+import io.keplerfs.inner.OwnProxy;
 import io.keplerfs.values.VersionId;
 import java.io.IOException;
+import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Proxy;
 import java.time.Duration;
 import java.util.List;
@@ -101,9 +105,16 @@ class MirrorDeliveryTest {
 
     @Test
     void aMirrorWithoutDeletesKeepsAKeyInDoubtUntilItCanReadIt() throws IOException {
-        Bucket source = mock(Bucket.class, delegatesTo(two.source));
+        Bucket source = mock(InnerBucket.class, delegatesTo(two.source));
         KeplerCluster cluster = mock(KeplerCluster.class, delegatesTo(two.cluster));
-        doReturn(source).when(cluster).bucket(two.source.name());
+        OwnProxy own = (self, method, arguments) -> {
+            try {
+                return method.invoke(source, arguments);
+            } catch (InvocationTargetException failed) {
+                throw failed.getCause();
+            }
+        };
+        doReturn(OwnProxy.of(own, InnerBucket.class)).when(cluster).bucket(two.source.name());
         Site site = mock(Site.class, delegatesTo(two.site));
         doThrow(new IOException("no answer")).when(site).putNew(eq("late"), any(), any(), any());
         MirrorDelivery mirror = new MirrorDelivery(
@@ -368,6 +379,30 @@ class MirrorDeliveryTest {
                 .hasSize(2);
 
         mirror.tick(two.cluster.changeBucket(two.source.name(), now -> now.withNote("colour", "red")));
+        assertThat(MirrorClaim.at(two.site).orElseThrow().settings().notes()).isEqualTo(Map.of("colour", "red"));
+    }
+
+    @Test
+    void aCopyIsWrittenOnlyAfterTheSettingsUnderWhichItsFileWasStored() throws IOException {
+        MirrorDelivery mirror = two.mirror("a");
+        Change named = new Change("a", VersionId.NONE, false, "", Optional.empty(), false);
+        mirror.beforeChanges(List.of(named));
+        two.cluster.changeBucket(two.source.name(), now -> now.withNote("colour", "red"));
+        put(two.source, "a", "written within the page");
+
+        assertThat(mirror.deliver(named)).isPositive();
+
+        assertThat(MirrorClaim.at(two.site).orElseThrow().settings().notes()).isEqualTo(Map.of("colour", "red"));
+    }
+
+    @Test
+    void outdatedSettingsOfACacheDoNotReplaceThoseOfTheClaim() throws IOException {
+        MirrorDelivery mirror = two.mirror("a");
+        BucketInfo cached = two.cluster.bucketInfo(two.source.name());
+        mirror.tick(two.cluster.changeBucket(two.source.name(), now -> now.withNote("colour", "red")));
+
+        mirror.tick(cached);
+
         assertThat(MirrorClaim.at(two.site).orElseThrow().settings().notes()).isEqualTo(Map.of("colour", "red"));
     }
 

@@ -20,6 +20,8 @@ import io.keplerfs.base.encryption.WrappingKeys;
 import io.keplerfs.follow.feed.SystemBucket;
 import io.keplerfs.follow.targets.FollowClock;
 import io.keplerfs.follow.targets.TargetLink;
+import io.keplerfs.inner.InnerBucket;
+import io.keplerfs.inner.OwnProxy;
 import io.keplerfs.node.host.MachineClock;
 import io.keplerfs.values.Target;
 import io.keplerfs.values.VersionId;
@@ -224,8 +226,8 @@ final class TwoSites {
     }
 
     private static <T> T failing(Class<T> type, T real, String key, KeplerException failure) {
-        return type.cast(Proxy.newProxyInstance(
-                type.getClassLoader(), new Class<?>[] {type}, (self, method, arguments) -> {
+        return type.cast(OwnProxy.of(
+                (self, method, arguments) -> {
                     if (real instanceof FileSnapshot file
                             && method.getName().equals("stream")
                             && file.info().key().equals(key)) {
@@ -241,11 +243,14 @@ final class TwoSites {
                         if (result instanceof FileSnapshot file) {
                             return failing(FileSnapshot.class, file, key, failure);
                         }
-                        return result instanceof Bucket bucket ? failing(Bucket.class, bucket, key, failure) : result;
+                        return result instanceof InnerBucket bucket
+                                ? failing(InnerBucket.class, bucket, key, failure)
+                                : result;
                     } catch (InvocationTargetException failed) {
                         throw Objects.requireNonNull(failed.getCause());
                     }
-                }));
+                },
+                type));
     }
 
     Site siteWith(Hook hook) {

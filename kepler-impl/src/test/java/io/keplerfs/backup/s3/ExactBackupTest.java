@@ -194,6 +194,29 @@ class ExactBackupTest {
     }
 
     @Test
+    void aGrantThatWasRevokedBeforeAFileStaysRevokedAlsoIfTheCatalogStillHasIt() throws IOException {
+        awaitDelivery();
+        server.requests.clear();
+        node.cluster().changeBucket("docs", now -> now.withNote(S3Notes.POLICY, """
+                {"Statement":[{"Effect":"Allow","Principal":"*","Action":"s3:GetObject","Resource":"arn:aws:s3:::docs/*"}]}"""));
+        awaitPutOf(SiteKeys.CATALOG);
+        awaitDelivery();
+        server.denies = request ->
+                request.name().equals(SiteKeys.CATALOG) && request.method().equals("PUT");
+        node.cluster().changeBucket("docs", now -> now.withoutNote(S3Notes.POLICY));
+        docs.put("private", new byte[1]);
+        awaitPutOf("private");
+        awaitDelivery();
+        node.close();
+        server.denies = request -> false;
+
+        startEmpty();
+
+        assertThat(docs.exists("private")).isTrue();
+        assertThat(node.cluster().bucketInfo("docs").settings().notes()).doesNotContainKey(S3Notes.POLICY);
+    }
+
+    @Test
     void aSmallFileCostsOneGetAndTheMirrorThenAsksForNone() throws IOException {
         for (int number = 0; number < 20; number++) {
             docs.put("file-" + number, new byte[100]);

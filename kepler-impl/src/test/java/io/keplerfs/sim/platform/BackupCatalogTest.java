@@ -127,6 +127,31 @@ class BackupCatalogTest {
     }
 
     /** The settings of a node ask this before they create their initial key. */
+    @ParameterizedTest
+    @ValueSource(strings = {SiteKeys.CATALOG, SiteKeys.CLAIM})
+    void aRestoreHasTheLatestSettingsAlsoIfOneOfTheirTwoRecordsLacksThem(String outdated) {
+        PlatformRun.check(temporary(), run -> {
+            run.traffic.pause();
+            CatalogScenes scenes = new CatalogScenes(run);
+            scenes.ask(cluster -> cluster.changeBucket(World.BUCKET, now -> now.withNote("team", "first")));
+            run.world.pass(CatalogScenes.SAVED_WITHIN);
+            run.offsite().unwritable.add(outdated);
+            scenes.ask(cluster -> cluster.changeBucket(World.BUCKET, now -> now.withNote("team", "second")));
+            run.world.pass(Duration.ofSeconds(6));
+            run.judge.beginOutage();
+            run.platform.wanted().forEach(run.platform::loseMachine);
+            run.traffic.excuseWritesSince(0);
+            run.offsite().unwritable.clear();
+
+            new BackupScenes(run).replaceCluster(3);
+
+            assertThat(scenes.ask(cluster -> cluster.bucketInfo(World.BUCKET))
+                            .settings()
+                            .notes())
+                    .containsEntry("team", "second");
+        });
+    }
+
     @Test
     void aRemovedKeyCountsAsRemovedAfterARestore() {
         PlatformRun.check(temporary(), run -> {

@@ -128,7 +128,6 @@ final class InstanceBackup {
                                 source)));
         BackupEnvironment own = new BackupEnvironment(
                 threads.blocking(files),
-                name -> threads.ended(files.newestBucketInfo(name)),
                 () -> threads.ended(files.quotasOfBuckets()),
                 instance.name(),
                 followers.clockOf(instance.life()),
