@@ -113,6 +113,9 @@ public interface InnerCopy extends MirrorCopy {
      */
     InnerCopy withSettings(BucketSettings settings);
 
+    /** A view that takes these settings for those of the claim, because the catalog has later ones. {@link #withSettings} overrules it. */
+    InnerCopy withSettingsOfCatalog(BucketSettings settings);
+
     /** The bucket whose copies the target holds, with the settings of its backup. Empty if the target has no readable claim. */
     Optional<BucketInfo> owner() throws IOException;
 }

@@ -36,12 +36,15 @@ import java.util.stream.Stream;
  * @param clusters those that have owned the backup, with the present owner at the end
  * @param ownerTags see {@link BackupPlan#ownerTags}
  * @param writtenMillis by the wall clock of the writer
+ * @param bypassedMillis the date of the last claim that {@linkplain SiteClaim#bypassesCatalog bypassed} it and that an adoption has
+ *     replaced, or 0. Its field is {@code bypassedAt}
  */
 record Catalog(
         Lineage lineage,
         List<UUID> clusters,
         List<String> ownerTags,
         long writtenMillis,
+        long bypassedMillis,
         List<Entry> entries,
         SealedKeys keys) {
     /** With ten restores a day, a database that is put back by three months still remembers a listed cluster. */
@@ -65,6 +68,7 @@ record Catalog(
                 json.field("clusters", Catalog::clusters, ID.list()),
                 json.field("owners", Catalog::ownerTags, TEXT.list()),
                 json.field("writtenAt", Catalog::writtenMillis, LONG),
+                json.fieldUnless(0L, "bypassedAt", Catalog::bypassedMillis, LONG),
                 json.field("buckets", Catalog::entries, ENTRY.list()),
                 json.field("keys", Catalog::keys, TEXT.list().map(SealedKeys::envelopes, SealedKeys::new)));
     });
@@ -116,7 +120,7 @@ record Catalog(
 
     /** The first catalog of a backup. */
     static Catalog first(List<UUID> clusters, List<String> ownerTags, RandomGenerator random) {
-        return new Catalog(Lineage.begin(random), clusters, ownerTags, 0, List.of(), SealedKeys.NONE);
+        return new Catalog(Lineage.begin(random), clusters, ownerTags, 0, 0, List.of(), SealedKeys.NONE);
     }
 
     /** Empty for a backup whose earlier owner has written no catalog. */
@@ -144,18 +148,22 @@ record Catalog(
 
     Catalog adoptedBy(UUID cluster) {
         List<UUID> more = Stream.concat(clusters.stream(), Stream.of(cluster)).toList();
-        return new Catalog(lineage.next(), more, ownerTags, writtenMillis, entries, keys);
+        return new Catalog(lineage.next(), more, ownerTags, writtenMillis, bypassedMillis, entries, keys);
     }
 
     Catalog with(Collection<Entry> others) {
-        return new Catalog(lineage, clusters, ownerTags, writtenMillis, List.copyOf(others), keys);
+        return new Catalog(lineage, clusters, ownerTags, writtenMillis, bypassedMillis, List.copyOf(others), keys);
     }
 
     Catalog provedBy(List<String> tags, SealedKeys sealed) {
-        return new Catalog(lineage, clusters, tags, writtenMillis, entries, sealed);
+        return new Catalog(lineage, clusters, tags, writtenMillis, bypassedMillis, entries, sealed);
+    }
+
+    Catalog bypassedAt(Instant time) {
+        return new Catalog(lineage, clusters, ownerTags, writtenMillis, time.toEpochMilli(), entries, keys);
     }
 
     Catalog writtenAt(Instant now) {
-        return new Catalog(lineage, clusters, ownerTags, now.toEpochMilli(), entries, keys);
+        return new Catalog(lineage, clusters, ownerTags, now.toEpochMilli(), bypassedMillis, entries, keys);
     }
 }

@@ -10,6 +10,7 @@ import io.keplerfs.admin.BackupProgress;
 import io.keplerfs.admin.MirrorCopy;
 import io.keplerfs.backup.cluster.BackupHome.Seen;
 import io.keplerfs.backup.config.ClusterConfig;
+import io.keplerfs.backup.config.SettingsMerge;
 import io.keplerfs.backup.mirror.SiteClaim;
 import io.keplerfs.backup.restore.SiteCopy;
 import io.keplerfs.backup.site.SitePlace;
@@ -106,10 +107,29 @@ public final class PlacedCopy implements InnerCopy {
                 SitePlace place =
                         seen.isPresent() ? asThrown(() -> placeIn(seen.get())) : SitePlace.root(link.target(), name());
                 requireOriginalAt(place);
-                known = new Place(seen.map(Seen::home), place, copies.open(place));
+                Optional<BucketSettings> later =
+                        seen.isPresent() ? asThrown(() -> settingsOfCatalog(seen.get(), place)) : Optional.empty();
+                InnerCopy plain = copies.open(place);
+                known = new Place(
+                        seen.map(Seen::home),
+                        place,
+                        later.map(plain::withSettingsOfCatalog).orElse(plain));
                 found.set(known);
             }
             return known;
+        }
+
+        /** Empty unless the catalog has a protection that the claim has yet to get, as beside a paused mirror. */
+        private static Optional<BucketSettings> settingsOfCatalog(Seen seen, SitePlace place) throws IOException {
+            return seen.home().claimAt(place).flatMap(claim -> {
+                BucketInfo claimed = claim.bucket();
+                return seen.catalog()
+                        .find(claimed.name())
+                        .filter(entry -> claim.isOf(entry.bucket().info()))
+                        .map(entry -> seen.catalog().latestSettings(entry, claim))
+                        .filter(latest -> !latest.equals(claimed.settings()))
+                        .map(latest -> SettingsMerge.tightened(claimed.name(), claimed.settings(), latest));
+            });
         }
 
         private Optional<Seen> findCatalog() throws IOException {
@@ -290,6 +310,11 @@ public final class PlacedCopy implements InnerCopy {
     }
 
     @Override
+    public InnerCopy withSettingsOfCatalog(BucketSettings settings) {
+        return new PlacedCopy(search, copy -> options.apply(copy.withSettingsOfCatalog(settings)));
+    }
+
+    @Override
     public Report verify(boolean readBytes, Consumer<Finding> listener) throws IOException {
         return copy().verify(readBytes, listener);
     }
@@ -316,9 +341,7 @@ public final class PlacedCopy implements InnerCopy {
             return;
         }
         BackupHome home = found.home.get();
-        Optional<Instant> ofEarlierRelease = asThrown(() -> home.claimAt(home.root()))
-                .filter(SiteClaim::bypassesCatalog)
-                .map(SiteClaim::writtenAt);
+        Optional<Instant> ofEarlierRelease = asThrown(() -> lastBypass(home));
         Optional<Instant> savedAt = ofEarlierRelease.isEmpty()
                 ? Optional.empty()
                 : summary().map(Summary::settingsAt).filter(ofEarlierRelease.get()::isAfter);
@@ -327,7 +350,28 @@ public final class PlacedCopy implements InnerCopy {
         if (latest.isPresent() && how.time().map(latest.get()::isBefore).orElse(true)) {
             throw new PreconditionFailedException("an earlier release has run since the backup last saved "
                     + search.name() + ". A restore would undo the later changes, also deletes and revoked grants."
-                    + " To give those up, restore with --to " + latest.get());
+                    + " To give those up, run 'kepler mirror restore' for this bucket with --to " + latest.get());
+        }
+    }
+
+    /** When a release that backs up only the roots has last written its claim. */
+    private static Optional<Instant> lastBypass(BackupHome home) throws IOException {
+        Optional<SiteClaim> claim = home.claimAt(home.root()).filter(SiteClaim::bypassesCatalog);
+        return claim.isPresent()
+                ? claim.map(SiteClaim::writtenAt)
+                : home.read()
+                        .map(seen -> seen.catalog().bypassedMillis())
+                        .filter(millis -> millis > 0)
+                        .map(Instant::ofEpochMilli);
+    }
+
+    /** An adoption replaces the claim of the root, which the restores of the other buckets still need. */
+    private static void rememberBypass(BackupHome home) throws IOException {
+        Optional<Instant> last = lastBypass(home);
+        Optional<Seen> seen = last.isEmpty() ? Optional.empty() : home.read();
+        if (seen.isPresent()
+                && seen.get().catalog().bypassedMillis() != last.get().toEpochMilli()) {
+            var unused = home.replace(seen.get(), seen.get().catalog().bypassedAt(last.get()));
         }
     }
 
@@ -385,6 +429,7 @@ public final class PlacedCopy implements InnerCopy {
             awaitLease(home, self);
         }
         new StoredPlace(search.cluster, home.target(), search.bucket).write(found.place);
+        rememberBypass(home);
         bucket.adopt();
         Optional<Seen> seen = home.read().filter(now -> !now.catalog().isOwnedBy(self));
         if (seen.isPresent()) {

@@ -16,7 +16,6 @@ import io.keplerfs.backup.recovery.RecoveryMarks.Mark;
 import io.keplerfs.backup.recovery.RecoveryMarks.Stage;
 import io.keplerfs.backup.recovery.SettingsRisk;
 import io.keplerfs.base.notes.FollowRule;
-import io.keplerfs.base.rules.CopyGrants;
 import io.keplerfs.inner.Remark;
 import io.keplerfs.restore.ComparisonText;
 import io.keplerfs.restore.InnerCopy;
@@ -212,9 +211,7 @@ record BucketRecovery(
         BucketSettings claimed = backup.owner().settings();
         BucketSettings exported = saved.info().settings();
         if (exportedAt.isAfter(backup.settingsAt()) && !exported.equals(claimed)) {
-            BucketSettings closed = new SettingsMerge(bucket, exported, false)
-                    .into(CopyGrants.withoutLaterGrants(
-                            bucket, CopyGrants.withProtectionsOf(bucket, claimed, exported), exported));
+            BucketSettings closed = SettingsMerge.tightened(bucket, claimed, exported);
             SettingsRisk risk = afterRestore(bucket, closed, stage);
             Set<String> changed = RestorePlan.compare(claimed, closed).keySet();
             if (Collections.disjoint(

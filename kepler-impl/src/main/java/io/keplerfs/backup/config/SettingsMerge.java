@@ -7,6 +7,7 @@ import io.keplerfs.admin.ConfigBackup.Difference;
 import io.keplerfs.base.policy.MalformedPolicyException;
 import io.keplerfs.base.policy.Policy;
 import io.keplerfs.base.rules.BucketRules;
+import io.keplerfs.base.rules.CopyGrants;
 import io.keplerfs.restore.RestorePlan;
 import io.keplerfs.text.ExpiryNote;
 import io.keplerfs.text.MalformedXmlException;
@@ -24,11 +25,26 @@ import java.util.TreeMap;
  *
  * @param isUnused whether the bucket has no files, and was neither restored nor set up before
  */
-record SettingsMerge(String bucket, BucketSettings saved, boolean isUnused) {
+public record SettingsMerge(String bucket, BucketSettings saved, boolean isUnused) {
 
     /** The settings of S3 that never open or expire a file. */
     private static final Set<String> HARMLESS =
             Set.of(S3Notes.ENCRYPTION, S3Notes.BLOCK, S3Notes.LOCK, RestorePlan.REGION, "s3.tagging");
+
+    /**
+     * The settings of a backup with the protections of a later record, and without the grants that this record lacks. It adds no grant,
+     * because the backup may still have files that were deleted before that grant.
+     */
+    public static BucketSettings tightened(String bucket, BucketSettings backup, BucketSettings later) {
+        BucketSettings guarded =
+                CopyGrants.withDenialsOf(bucket, later, bucket, CopyGrants.withProtectionsOf(bucket, backup, later));
+        BucketSettings closed =
+                new SettingsMerge(bucket, later, false).into(CopyGrants.withoutLaterGrants(bucket, guarded, later));
+        // A rule that only blocks SSE-C has the same note.
+        return closed.encryptionKey().isEmpty() && later.encryptionKey().isPresent()
+                ? closed.withNote(S3Notes.ENCRYPTION, later.notes().getOrDefault(S3Notes.ENCRYPTION, ""))
+                : closed;
+    }
 
     BucketSettings into(BucketSettings present) {
         boolean isOff = present.versioning() == BucketSettings.Versioning.OFF;

@@ -52,10 +52,17 @@ record MirrorRestore(
         MirrorCopy.RestoreOptions options,
         FollowClock clock,
         Consumer<String> warnings,
-        Optional<BucketSettings> settingsOfApply,
+        Optional<OtherSettings> otherSettings,
         ProgressMeter meter,
         MirrorRuns.Stored runs,
         Optional<Exact> exact) {
+    /**
+     * Settings that count in place of those of the claim.
+     *
+     * @param isOfApply whether the restore is one step of a recovery that has chosen them
+     */
+    record OtherSettings(BucketSettings settings, boolean isOfApply) {}
+
     /**
      * Asks for an {@link ExactRestore}.
      *
@@ -103,6 +110,10 @@ record MirrorRestore(
                 .filter(before -> before.mark().equals(last.get().mark())
                         && before.settings().equals(last.get().settings()))
                 .or(() -> last);
+    }
+
+    private boolean isOfApply() {
+        return otherSettings.filter(OtherSettings::isOfApply).isPresent();
     }
 
     private Optional<MirrorClaim> claimIn(Site.Listed version) throws IOException {
@@ -241,15 +252,13 @@ record MirrorRestore(
                 claim.isPresent() && found.filter(claim.get()::isOf).isPresent();
         boolean replacesOriginal = claim.isPresent() && original.equals(name) && !ownsBackup;
         Stage stage = ownsBackup ? Stage.LIVE : stageOf(found);
-        if (settingsOfApply.isEmpty()
-                && !expected.equals(OptionalLong.of(0))
-                && replacesOriginal
-                && stage == Stage.NEW) {
+        if (!isOfApply() && !expected.equals(OptionalLong.of(0)) && replacesOriginal && stage == Stage.NEW) {
             warnIfDeletedHere(claim.orElseThrow(), selected);
         }
         boolean hasOriginal = original.equals(name) ? stage == Stage.LIVE : walk.insist(() -> mayExist(original));
         boolean leavesMarks = replacesOriginal && stage != Stage.LIVE && !options.isDryRun();
-        Optional<BucketSettings> claimed = claim.map(read -> settingsOfApply.orElse(read.settings()));
+        Optional<BucketSettings> claimed =
+                claim.map(read -> otherSettings.map(OtherSettings::settings).orElse(read.settings()));
         Optional<BucketSettings> closed = claim.isEmpty()
                 ? claimed
                 : Optional.of(walk.insist(() -> withFormerDenials(claim.get(), claimed.orElseThrow())));
@@ -349,7 +358,7 @@ record MirrorRestore(
         // In an apply, the adoption names these files.
         if (replacesOriginal
                 && exact.isEmpty()
-                && settingsOfApply.isEmpty()
+                && !isOfApply()
                 && ofGaps != Stage.NEW
                 && selection().isAll()
                 && options.time().isEmpty()) {
@@ -489,8 +498,8 @@ record MirrorRestore(
         // An apply waits until the operator has decided about each kept file.
         boolean isComplete = selection().isAll()
                 && report.counts().keySet().stream()
-                        .noneMatch(outcome -> outcome.needsALook()
-                                && (outcome != MirrorCopy.Outcome.KEPT || settingsOfApply.isPresent()));
+                        .noneMatch(
+                                outcome -> outcome.needsALook() && (outcome != MirrorCopy.Outcome.KEPT || isOfApply()));
         UnaryOperator<BucketSettings> rules = isComplete ? plan::afterFiles : plan::afterSomeFiles;
         UnaryOperator<BucketSettings> last =
                 selection().isAll() || options.appliesSettings() ? rules : plan::afterSelection;

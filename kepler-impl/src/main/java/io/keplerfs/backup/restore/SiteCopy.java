@@ -52,8 +52,7 @@ public final class SiteCopy implements InnerCopy {
     private final Site site;
     private final TargetLink link;
 
-    /** See {@link #withSettings}. */
-    private final Optional<BucketSettings> settingsOfApply;
+    private final Optional<MirrorRestore.OtherSettings> otherSettings;
 
     private final Consumer<BackupProgress> progress;
 
@@ -70,12 +69,12 @@ public final class SiteCopy implements InnerCopy {
             String bucket,
             Site site,
             TargetLink link,
-            Optional<BucketSettings> settingsOfApply,
+            Optional<MirrorRestore.OtherSettings> otherSettings,
             Consumer<BackupProgress> progress,
             List<String> ownerTags) {
         this.ownerTags = ownerTags;
         this.progress = progress;
-        this.settingsOfApply = settingsOfApply;
+        this.otherSettings = otherSettings;
         this.cluster = cluster;
         this.bucket = bucket;
         this.site = site;
@@ -112,7 +111,7 @@ public final class SiteCopy implements InnerCopy {
                         options,
                         link.clock(),
                         warnings,
-                        settingsOfApply,
+                        otherSettings,
                         walk.measure(bucket, BackupProgress.Step.RESTORE, progress),
                         storedRuns(),
                         exact)
@@ -180,22 +179,31 @@ public final class SiteCopy implements InnerCopy {
 
     @Override
     public InnerCopy withSettings(BucketSettings settings) {
+        return with(new MirrorRestore.OtherSettings(settings, true));
+    }
+
+    @Override
+    public InnerCopy withSettingsOfCatalog(BucketSettings settings) {
+        return with(new MirrorRestore.OtherSettings(settings, false));
+    }
+
+    private SiteCopy with(MirrorRestore.OtherSettings settings) {
         return new SiteCopy(cluster, bucket, site, link, Optional.of(settings), progress, ownerTags);
     }
 
     @Override
     public SiteCopy withProgress(Consumer<BackupProgress> listener) {
         return new SiteCopy(
-                cluster, bucket, site, link, settingsOfApply, Objects.requireNonNull(listener, "listener"), ownerTags);
+                cluster, bucket, site, link, otherSettings, Objects.requireNonNull(listener, "listener"), ownerTags);
     }
 
     /** Lets an adoption put these tags into the claim. Any other adoption removes those of the former owner. */
     public SiteCopy ownedBy(List<String> tags) {
-        return new SiteCopy(cluster, bucket, site, link, settingsOfApply, progress, tags);
+        return new SiteCopy(cluster, bucket, site, link, otherSettings, progress, tags);
     }
 
     private MirrorClaim amend(MirrorClaim claim) {
-        return settingsOfApply.map(claim::withSettings).orElse(claim);
+        return otherSettings.map(other -> claim.withSettings(other.settings())).orElse(claim);
     }
 
     @Override
@@ -503,7 +511,7 @@ public final class SiteCopy implements InnerCopy {
             }
             Optional<Instant> completeAt = BackupProof.ageOf(site, walk, claim.get());
             return Optional.of(new Summary(
-                    ownerIn(claim.get()),
+                    ownerIn(amend(claim.get())),
                     completeAt.filter(writtenAt::isBefore).orElse(writtenAt),
                     completeAt,
                     found.isPresent() && isCurrent(found.get(), claim.get())));

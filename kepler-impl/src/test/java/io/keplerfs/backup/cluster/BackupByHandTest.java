@@ -1,5 +1,6 @@
 package io.keplerfs.backup.cluster;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
@@ -258,6 +259,10 @@ class BackupByHandTest {
                 MirrorCopy.RestoreOptions current = MirrorCopy.RestoreOptions.defaults();
                 assertThatThrownBy(() -> restore(next, "exports", target, current.withTime(dayAfter)))
                         .hasMessageContaining("an earlier release has run");
+                restore(next, "files", target, current);
+                try (MirrorCopy root = MirrorCopy.open(next.cluster(), "files", target)) {
+                    root.adopt(false, finding -> {});
+                }
                 String refusal = assertThatThrownBy(() -> restore(next, "exports", target, current))
                         .hasMessageContaining("an earlier release has run")
                         .actual()
@@ -266,6 +271,35 @@ class BackupByHandTest {
                 Instant advised = Instant.parse(refusal.substring(refusal.lastIndexOf(' ') + 1));
                 restore(next, "exports", target, current.withTime(advised));
                 assertThat(next.cluster().bucket("exports").get("b")).hasSize(2);
+            }
+        }
+    }
+
+    @Test
+    void aRestoreHasTheProtectionsThatOnlyTheCatalogHasGot() throws Exception {
+        String policy = """
+                {"Statement":[{"Effect":"%s","Principal":"*","Action":"s3:GetObject","Resource":"arn:aws:s3:::files/*"}]}""";
+        try (KeplerTestCluster offsite = KeplerTestCluster.startWithS3(1)) {
+            Target target = targetWith(offsite, "copy").withBucket("copy");
+            Bucket copies = offsite.cluster().bucket("copy");
+            try (KeplerNode lost = start("lost", target, "offsite")) {
+                lost.cluster().changeBucket("files", now -> now.withNote(S3Notes.POLICY, policy.formatted("Allow")));
+                lost.cluster().bucket("files").put("a", new byte[1]);
+                awaitCopy(offsite, "copy", "a");
+                awaitMirrors(lost, 1);
+                lost.cluster().admin().mirrors().pause("files", "offsite");
+                lost.cluster().changeBucket("files", now -> now.withNote(S3Notes.POLICY, policy.formatted("Deny")));
+                await().atMost(PATIENCE).until(() -> new String(copies.get(SiteKeys.CATALOG), UTF_8).contains("Deny"));
+            }
+
+            try (KeplerNode next = start("next", target, KeplerOptions.NO_BACKUP);
+                    MirrorCopy copy = MirrorCopy.open(next.cluster(), "files", target)) {
+                restore(next, "files", target, MirrorCopy.RestoreOptions.defaults());
+                copy.adopt(false, finding -> {});
+
+                assertThat(next.cluster().bucketInfo("files").settings().notes().get(S3Notes.POLICY))
+                        .contains("Deny")
+                        .doesNotContain("Allow");
             }
         }
     }

@@ -243,7 +243,7 @@ class BackupGapsTest {
             scenes.askAsApplication(cluster ->
                     cluster.changeBucket(World.BUCKET, now -> now.withVersioning(BucketSettings.Versioning.ON)));
             done(run, bucket -> bucket.putAsync("job", new byte[1]));
-            run.offsite().stalled.add(stalled);
+            run.offsite().stalled.addAll(List.of(stalled, VersionList.nameOf(stalled)));
             assertThat(failureOf(run, any(run), bucket -> SavedWritesTest.move(bucket, "job", "finished")))
                     .isPresent();
             loseAll(run);
