@@ -159,6 +159,10 @@ record Catalog(
         return new Catalog(lineage, clusters, tags, writtenMillis, bypassedMillis, entries, sealed);
     }
 
+    Optional<Instant> bypassedAt() {
+        return bypassedMillis == 0 ? Optional.empty() : Optional.of(Instant.ofEpochMilli(bypassedMillis));
+    }
+
     Catalog bypassedAt(Instant time) {
         return new Catalog(lineage, clusters, ownerTags, writtenMillis, time.toEpochMilli(), entries, keys);
     }

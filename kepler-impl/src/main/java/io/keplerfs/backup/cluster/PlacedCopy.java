@@ -10,7 +10,6 @@ import io.keplerfs.admin.BackupProgress;
 import io.keplerfs.admin.MirrorCopy;
 import io.keplerfs.backup.cluster.BackupHome.Seen;
 import io.keplerfs.backup.config.ClusterConfig;
-import io.keplerfs.backup.config.SettingsMerge;
 import io.keplerfs.backup.mirror.SiteClaim;
 import io.keplerfs.backup.restore.SiteCopy;
 import io.keplerfs.backup.site.SitePlace;
@@ -107,29 +106,10 @@ public final class PlacedCopy implements InnerCopy {
                 SitePlace place =
                         seen.isPresent() ? asThrown(() -> placeIn(seen.get())) : SitePlace.root(link.target(), name());
                 requireOriginalAt(place);
-                Optional<BucketSettings> later =
-                        seen.isPresent() ? asThrown(() -> settingsOfCatalog(seen.get(), place)) : Optional.empty();
-                InnerCopy plain = copies.open(place);
-                known = new Place(
-                        seen.map(Seen::home),
-                        place,
-                        later.map(plain::withSettingsOfCatalog).orElse(plain));
+                known = new Place(seen.map(Seen::home), place, copies.open(place));
                 found.set(known);
             }
             return known;
-        }
-
-        /** Empty unless the catalog has a protection that the claim has yet to get, as beside a paused mirror. */
-        private static Optional<BucketSettings> settingsOfCatalog(Seen seen, SitePlace place) throws IOException {
-            return seen.home().claimAt(place).flatMap(claim -> {
-                BucketInfo claimed = claim.bucket();
-                return seen.catalog()
-                        .find(claimed.name())
-                        .filter(entry -> claim.isOf(entry.bucket().info()))
-                        .map(entry -> seen.catalog().latestSettings(entry, claim))
-                        .filter(latest -> !latest.equals(claimed.settings()))
-                        .map(latest -> SettingsMerge.tightened(claimed.name(), claimed.settings(), latest));
-            });
         }
 
         private Optional<Seen> findCatalog() throws IOException {
@@ -280,7 +260,12 @@ public final class PlacedCopy implements InnerCopy {
     }
 
     private InnerCopy copy() throws IOException {
-        return options.apply(search.place().copy);
+        Place found = search.place();
+        Optional<BucketSettings> later = found.home.isEmpty()
+                ? Optional.empty()
+                : asThrown(() -> new CatalogFacts(found.home.get())
+                        .settingsFor(found.place, new RestoreDestination(search.cluster, search.bucket)));
+        return options.apply(later.map(found.copy::withSettingsOfCatalog).orElse(found.copy));
     }
 
     @Override
@@ -341,7 +326,7 @@ public final class PlacedCopy implements InnerCopy {
             return;
         }
         BackupHome home = found.home.get();
-        Optional<Instant> ofEarlierRelease = asThrown(() -> lastBypass(home));
+        Optional<Instant> ofEarlierRelease = asThrown(() -> new CatalogFacts(home).lastBypass());
         Optional<Instant> savedAt = ofEarlierRelease.isEmpty()
                 ? Optional.empty()
                 : summary().map(Summary::settingsAt).filter(ofEarlierRelease.get()::isAfter);
@@ -351,27 +336,6 @@ public final class PlacedCopy implements InnerCopy {
             throw new PreconditionFailedException("an earlier release has run since the backup last saved "
                     + search.name() + ". A restore would undo the later changes, also deletes and revoked grants."
                     + " To give those up, run 'kepler mirror restore' for this bucket with --to " + latest.get());
-        }
-    }
-
-    /** When a release that backs up only the roots has last written its claim. */
-    private static Optional<Instant> lastBypass(BackupHome home) throws IOException {
-        Optional<SiteClaim> claim = home.claimAt(home.root()).filter(SiteClaim::bypassesCatalog);
-        return claim.isPresent()
-                ? claim.map(SiteClaim::writtenAt)
-                : home.read()
-                        .map(seen -> seen.catalog().bypassedMillis())
-                        .filter(millis -> millis > 0)
-                        .map(Instant::ofEpochMilli);
-    }
-
-    /** An adoption replaces the claim of the root, which the restores of the other buckets still need. */
-    private static void rememberBypass(BackupHome home) throws IOException {
-        Optional<Instant> last = lastBypass(home);
-        Optional<Seen> seen = last.isEmpty() ? Optional.empty() : home.read();
-        if (seen.isPresent()
-                && seen.get().catalog().bypassedMillis() != last.get().toEpochMilli()) {
-            var unused = home.replace(seen.get(), seen.get().catalog().bypassedAt(last.get()));
         }
     }
 
@@ -429,10 +393,11 @@ public final class PlacedCopy implements InnerCopy {
             awaitLease(home, self);
         }
         new StoredPlace(search.cluster, home.target(), search.bucket).write(found.place);
-        rememberBypass(home);
+        new CatalogFacts(home).rememberBypass();
         bucket.adopt();
         Optional<Seen> seen = home.read().filter(now -> !now.catalog().isOwnedBy(self));
         if (seen.isPresent()) {
+            new CatalogFacts(home).passSettingsToClaims(seen.get().catalog());
             var unused = home.take(seen.get(), seen.get().catalog().adoptedBy(self));
         }
     }

@@ -15,6 +15,7 @@ import io.keplerfs.text.Excerpt;
 import io.keplerfs.values.Target;
 import java.io.IOException;
 import java.io.InterruptedIOException;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Comparator;
@@ -49,7 +50,10 @@ record RestoreSources(BackupPlan plan, BackupEnvironment environment, OwnCluster
     record Found(Map<String, Source> buckets, Optional<Seen> adopted) {
         /** Whether the cluster has gone back to a release that writes no catalog. */
         boolean hasOutdatedCatalog() {
-            return claimOfEarlierRelease().isPresent();
+            return claimOfEarlierRelease().isPresent()
+                    || adopted.map(Seen::catalog)
+                            .filter(catalog -> catalog.bypassedMillis() > catalog.writtenMillis())
+                            .isPresent();
         }
 
         /** Only the newest claim counts, because a paused mirror may have one from before the update. */
@@ -77,13 +81,10 @@ record RestoreSources(BackupPlan plan, BackupEnvironment environment, OwnCluster
                     : Optional.empty();
             if (ours.isPresent()) {
                 requireRightToAdopt(ours.get(), restoreFrom);
-                return Optional.of(requireCurrent(
-                        new Found(sourcesIn(ours.get(), other, true), ours),
-                        ours.get().home()));
+                return Optional.of(requireCurrent(new Found(sourcesIn(ours.get(), other, true), ours), ours.get()));
             } else if (other.isPresent()) {
                 return Optional.of(requireCurrent(
-                        new Found(sourcesIn(other.get(), Optional.empty(), false), Optional.empty()),
-                        other.get().home()));
+                        new Found(sourcesIn(other.get(), Optional.empty(), false), Optional.empty()), other.get()));
             } else if (hasBegun) {
                 throw new OperatorNeededException(
                         "the restore has begun, but this node finds no backup. Give all nodes the same targets");
@@ -94,23 +95,29 @@ record RestoreSources(BackupPlan plan, BackupEnvironment environment, OwnCluster
     }
 
     /** The earlier release has backed up only the root, and there no lists of older versions. */
-    private Found requireCurrent(Found found, BackupHome home) throws IOException {
-        Optional<SiteClaim> latest = found.claimOfEarlierRelease();
+    private Found requireCurrent(Found found, Seen seen) throws IOException {
+        Optional<Instant> ofClaim = found.claimOfEarlierRelease().map(SiteClaim::writtenAt);
+        Optional<Instant> latest = ofClaim.or(seen.catalog()::bypassedAt);
         if (latest.isEmpty()) {
             return found;
         }
         List<String> outdated = new ArrayList<>();
         for (Map.Entry<String, Source> bucket : found.buckets.entrySet()) {
             SitePlace place = bucket.getValue().copies.place;
-            if (!place.isRoot()
-                    || (bucket.getValue().copies.claim.isPresent() && hasBelow(home, place, VersionList.LISTS))) {
+            Optional<SiteClaim> claim = bucket.getValue().copies.claim;
+            // After an adoption by hand, only the buckets that nobody has adopted are left.
+            boolean isLeft = ofClaim.isPresent()
+                    || claim.map(SiteClaim::writtenAt)
+                            .filter(latest.get()::isAfter)
+                            .isPresent();
+            if (isLeft && (!place.isRoot() || (claim.isPresent() && hasBelow(seen.home(), place, VersionList.LISTS)))) {
                 outdated.add(bucket.getKey());
             }
         }
         if (outdated.isEmpty()) {
             return found;
         }
-        String token = RestorePass.tokenOf(latest.get().writtenAt() + " " + outdated);
+        String token = RestorePass.tokenOf(latest.get() + " " + outdated);
         if (!plan.restoreWithout().contains(token)) {
             throw new OperatorNeededException(REFUSAL + "an earlier release has run since the backup last saved all of "
                     + Excerpt.ofMessage(String.join(", ", outdated))

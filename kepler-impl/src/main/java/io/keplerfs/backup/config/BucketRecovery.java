@@ -211,7 +211,8 @@ record BucketRecovery(
         BucketSettings claimed = backup.owner().settings();
         BucketSettings exported = saved.info().settings();
         if (exportedAt.isAfter(backup.settingsAt()) && !exported.equals(claimed)) {
-            BucketSettings closed = SettingsMerge.tightened(bucket, claimed, exported);
+            BucketSettings closed =
+                    SettingsMerge.withoutEndedRules(SettingsMerge.tightened(bucket, claimed, exported), exported);
             SettingsRisk risk = afterRestore(bucket, closed, stage);
             Set<String> changed = RestorePlan.compare(claimed, closed).keySet();
             if (Collections.disjoint(

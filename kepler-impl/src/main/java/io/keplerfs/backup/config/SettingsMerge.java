@@ -31,19 +31,25 @@ public record SettingsMerge(String bucket, BucketSettings saved, boolean isUnuse
     private static final Set<String> HARMLESS =
             Set.of(S3Notes.ENCRYPTION, S3Notes.BLOCK, S3Notes.LOCK, RestorePlan.REGION, "s3.tagging");
 
-    /**
-     * The settings of a backup with the protections of a later record, and without the grants that this record lacks. It adds no grant,
-     * because the backup may still have files that were deleted before that grant.
-     */
-    public static BucketSettings tightened(String bucket, BucketSettings backup, BucketSettings later) {
+    /** The settings with the protections of another record of the bucket, and without the grants which that record lacks. */
+    public static BucketSettings tightened(String bucket, BucketSettings settings, BucketSettings other) {
         BucketSettings guarded =
-                CopyGrants.withDenialsOf(bucket, later, bucket, CopyGrants.withProtectionsOf(bucket, backup, later));
+                CopyGrants.withDenialsOf(bucket, other, bucket, CopyGrants.withProtectionsOf(bucket, settings, other));
         BucketSettings closed =
-                new SettingsMerge(bucket, later, false).into(CopyGrants.withoutLaterGrants(bucket, guarded, later));
+                new SettingsMerge(bucket, other, false).into(CopyGrants.withoutLaterGrants(bucket, guarded, other));
         // A rule that only blocks SSE-C has the same note.
-        return closed.encryptionKey().isEmpty() && later.encryptionKey().isPresent()
-                ? closed.withNote(S3Notes.ENCRYPTION, later.notes().getOrDefault(S3Notes.ENCRYPTION, ""))
+        return closed.encryptionKey().isEmpty() && other.encryptionKey().isPresent()
+                ? closed.withNote(S3Notes.ENCRYPTION, other.notes().getOrDefault(S3Notes.ENCRYPTION, ""))
                 : closed;
+    }
+
+    /** A rule that was removed or lengthened must not delete the restored files. */
+    static BucketSettings withoutEndedRules(BucketSettings settings, BucketSettings later) {
+        Map<String, String> notes = new HashMap<>(settings.notes());
+        notes.entrySet()
+                .removeIf(note -> ExpiryNote.hasRules(note.getKey())
+                        && !note.getValue().equals(later.notes().get(note.getKey())));
+        return new BucketSettings(settings.versioning(), settings.holds(), notes);
     }
 
     BucketSettings into(BucketSettings present) {

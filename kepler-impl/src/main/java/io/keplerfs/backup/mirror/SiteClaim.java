@@ -1,6 +1,7 @@
 package io.keplerfs.backup.mirror;
 
 import io.keplerfs.BucketInfo;
+import io.keplerfs.BucketSettings;
 import io.keplerfs.KeplerCluster;
 import io.keplerfs.backup.site.CopyCheck;
 import io.keplerfs.backup.site.Origin;
@@ -20,11 +21,11 @@ import org.jspecify.annotations.NullMarked;
 @NullMarked
 public final class SiteClaim {
     private final MirrorClaim claim;
-    private final Instant writtenAt;
+    private final Site.Entry entry;
 
-    private SiteClaim(MirrorClaim claim, Instant writtenAt) {
+    private SiteClaim(MirrorClaim claim, Site.Entry entry) {
         this.claim = claim;
-        this.writtenAt = writtenAt;
+        this.entry = entry;
     }
 
     /** Empty if the site has no claim, or none that this release can read. */
@@ -33,9 +34,8 @@ public final class SiteClaim {
         if (entry.isEmpty()) {
             return Optional.empty();
         }
-        Instant writtenAt = entry.get().origin().map(Origin::writtenAt).orElse(Instant.EPOCH);
         return CopyCheck.steadily(site, entry.get(), file -> MirrorClaim.read(site.open(file)))
-                .map(claim -> new SiteClaim(claim, writtenAt));
+                .map(claim -> new SiteClaim(claim, entry.get()));
     }
 
     /** The bucket whose copies the site holds. */
@@ -77,7 +77,12 @@ public final class SiteClaim {
     }
 
     public Instant writtenAt() {
-        return writtenAt;
+        return entry.origin().map(Origin::writtenAt).orElse(Instant.EPOCH);
+    }
+
+    /** The claim keeps its date, which is that of its mirror. It fails if the claim has changed since it was read. */
+    public void replaceSettings(Site site, BucketSettings settings) throws IOException {
+        claim.withSettings(settings).write(site, Optional.of(entry), writtenAt());
     }
 
     /** Names its bucket for an operator. */

@@ -259,10 +259,7 @@ class BackupByHandTest {
                 MirrorCopy.RestoreOptions current = MirrorCopy.RestoreOptions.defaults();
                 assertThatThrownBy(() -> restore(next, "exports", target, current.withTime(dayAfter)))
                         .hasMessageContaining("an earlier release has run");
-                restore(next, "files", target, current);
-                try (MirrorCopy root = MirrorCopy.open(next.cluster(), "files", target)) {
-                    root.adopt(false, finding -> {});
-                }
+                restoreAndAdopt(next, "files", target);
                 String refusal = assertThatThrownBy(() -> restore(next, "exports", target, current))
                         .hasMessageContaining("an earlier release has run")
                         .actual()
@@ -272,35 +269,92 @@ class BackupByHandTest {
                 restore(next, "exports", target, current.withTime(advised));
                 assertThat(next.cluster().bucket("exports").get("b")).hasSize(2);
             }
+
+            try (KeplerNode empty = startUnready("empty", target, "offsite", List.of("files"))) {
+                await().atMost(PATIENCE)
+                        .until(() -> empty.health().reason().contains("since the backup last saved all of exports"));
+            }
+        }
+    }
+
+    private static BucketSettings withPolicy(BucketSettings settings, String effect) {
+        return settings.withNote(S3Notes.POLICY, """
+                {"Statement":[{"Effect":"%s","Principal":"*","Action":"s3:GetObject","Resource":"arn:aws:s3:::exports/*"}]}""".formatted(effect));
+    }
+
+    /** Loses a cluster in which a paused mirror has missed a new Deny and the end of a grant and of an expiry rule. */
+    private ConfigBackup loseWithOutdatedClaim(KeplerTestCluster offsite, Target target) throws Exception {
+        try (KeplerNode lost = start("lost", target, "offsite")) {
+            BucketSettings open = withPolicy(BucketSettings.DEFAULTS, "Allow").withExpiry("", Duration.ofDays(1));
+            lost.cluster().createBucket("exports", open);
+            lost.cluster().bucket("exports").put("a", new byte[1]);
+            awaitCopy(offsite, "copy", ".kepler/buckets/exports/a");
+            awaitMirrors(lost);
+            lost.cluster().admin().mirrors().pause("exports", "offsite");
+            lost.cluster()
+                    .changeBucket("exports", now -> withPolicy(now, "Deny").withExpiryRules(List.of()));
+            Bucket copies = offsite.cluster().bucket("copy");
+            await().atMost(PATIENCE).until(() -> new String(copies.get(SiteKeys.CATALOG), UTF_8).contains("Deny"));
+            return ConfigBackup.of(lost.cluster());
+        }
+    }
+
+    private static void assertHasLatestSettings(KeplerNode node) throws IOException {
+        BucketSettings settings = node.cluster().bucketInfo("exports").settings();
+        assertThat(settings.notes().get(S3Notes.POLICY)).contains("Deny").doesNotContain("Allow");
+        assertThat(settings.expiry()).isEmpty();
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void aRestoreHasTheSettingsThatOnlyTheCatalogHasGot(boolean hasNamesakes) throws Exception {
+        try (KeplerTestCluster offsite = KeplerTestCluster.startWithS3(1)) {
+            Target target = targetWith(offsite, "copy").withBucket("copy");
+            loseWithOutdatedClaim(offsite, target);
+
+            try (KeplerNode next = start("next", target, KeplerOptions.NO_BACKUP)) {
+                if (hasNamesakes) {
+                    restoreAndAdopt(next, "files", target);
+                    replaceDateOfEntries(offsite);
+                }
+                restoreAndAdopt(next, "exports", target);
+
+                assertHasLatestSettings(next);
+            }
         }
     }
 
     @Test
-    void aRestoreHasTheProtectionsThatOnlyTheCatalogHasGot() throws Exception {
-        String policy = """
-                {"Statement":[{"Effect":"%s","Principal":"*","Action":"s3:GetObject","Resource":"arn:aws:s3:::files/*"}]}""";
+    void aLaterExportEndsTheExpiryRulesOfItsBackup() throws Exception {
         try (KeplerTestCluster offsite = KeplerTestCluster.startWithS3(1)) {
             Target target = targetWith(offsite, "copy").withBucket("copy");
-            Bucket copies = offsite.cluster().bucket("copy");
-            try (KeplerNode lost = start("lost", target, "offsite")) {
-                lost.cluster().changeBucket("files", now -> now.withNote(S3Notes.POLICY, policy.formatted("Allow")));
-                lost.cluster().bucket("files").put("a", new byte[1]);
-                awaitCopy(offsite, "copy", "a");
-                awaitMirrors(lost, 1);
-                lost.cluster().admin().mirrors().pause("files", "offsite");
-                lost.cluster().changeBucket("files", now -> now.withNote(S3Notes.POLICY, policy.formatted("Deny")));
-                await().atMost(PATIENCE).until(() -> new String(copies.get(SiteKeys.CATALOG), UTF_8).contains("Deny"));
-            }
+            ConfigBackup export = loseWithOutdatedClaim(offsite, target);
+            replaceDateOfEntries(offsite);
 
-            try (KeplerNode next = start("next", target, KeplerOptions.NO_BACKUP);
-                    MirrorCopy copy = MirrorCopy.open(next.cluster(), "files", target)) {
-                restore(next, "files", target, MirrorCopy.RestoreOptions.defaults());
-                copy.adopt(false, finding -> {});
+            try (KeplerNode next = start("next", target, KeplerOptions.NO_BACKUP)) {
+                export.apply(
+                        next.cluster(), ConfigBackup.ApplyOptions.defaults().withRestore(name -> target), line -> {});
 
-                assertThat(next.cluster().bucketInfo("files").settings().notes().get(S3Notes.POLICY))
-                        .contains("Deny")
-                        .doesNotContain("Allow");
+                assertThat(next.cluster().bucket("exports").exists("a")).isTrue();
+                assertHasLatestSettings(next);
             }
+        }
+    }
+
+    /** Lets the catalog list namesakes of its buckets, so that it says nothing about the lost ones. */
+    private static void replaceDateOfEntries(KeplerTestCluster offsite) throws IOException {
+        Bucket copies = offsite.cluster().bucket("copy");
+        String catalog = new String(copies.get(SiteKeys.CATALOG), UTF_8);
+        copies.put(
+                SiteKeys.CATALOG,
+                catalog.replaceAll("\"createdAt\":\"[^\"]*\"", "\"createdAt\":\"" + Instant.now() + "\"")
+                        .getBytes(UTF_8));
+    }
+
+    private static void restoreAndAdopt(KeplerNode node, String bucket, Target target) throws IOException {
+        restore(node, bucket, target, MirrorCopy.RestoreOptions.defaults());
+        try (MirrorCopy copy = MirrorCopy.open(node.cluster(), bucket, target)) {
+            copy.adopt(false, finding -> {});
         }
     }
 
@@ -496,7 +550,13 @@ class BackupByHandTest {
     }
 
     private KeplerNode start(String name, Target target, String backup, List<String> buckets) throws Exception {
-        KeplerNode node = KeplerNode.start(KeplerOptions.builder()
+        KeplerNode node = startUnready(name, target, backup, buckets);
+        assertThat(node.awaitReady(PATIENCE)).as(node.health().reason()).isTrue();
+        return node;
+    }
+
+    private KeplerNode startUnready(String name, Target target, String backup, List<String> buckets) throws Exception {
+        return KeplerNode.start(KeplerOptions.builder()
                 .dataDirectory(directory.resolve(name))
                 .gossipPort(0)
                 .transferPort(0)
@@ -505,7 +565,5 @@ class BackupByHandTest {
                 .targets(List.of(target))
                 .backup(backup)
                 .build());
-        assertThat(node.awaitReady(PATIENCE)).as(node.health().reason()).isTrue();
-        return node;
     }
 }
