@@ -289,6 +289,24 @@ class SplitValuesTest {
         assertThat(values(store)).isEqualTo(only(annotated));
     }
 
+    /** A read writes a value again under a higher ballot, and not every owner takes part in that. */
+    @Test
+    void damagedContentIsRestoredFromACopyOfTheSameValueUnderAnotherBallot() throws IOException {
+        RegisterRow annotated = annotatedFile();
+        Ballot later =
+                new Ballot(annotated.promised().time() + 1, annotated.accepted().node());
+        byte[] other = annotated.value().clone();
+        other[other.length - 1]++;
+        flip(last(LogEntry.Content.class));
+
+        assertThat(done(store.restoreDamaged(key(0), later, other))).isFalse();
+        assertThat(done(store.restoreDamaged(key(0), later, annotated.value()))).isTrue();
+
+        assertThat(done(store.read(tables -> tables.register(key(0)))).accepted())
+                .isEqualTo(annotated.accepted());
+        assertThat(values(store)).isEqualTo(only(annotated));
+    }
+
     @Test
     void newNotesDoNotShareDamagedContent() throws IOException {
         annotatedFile();

@@ -204,8 +204,7 @@ public final class TroubledStore extends ForwardingStore {
     @Override
     public CompletableFuture<Boolean> restoreDamaged(RegisterKey key, Ballot accepted, byte[] value) {
         RegisterRow was = damaged.get(key);
-        boolean fits =
-                !isBeyondRepair && was != null && was.accepted().equals(accepted) && Arrays.equals(was.value(), value);
+        boolean fits = !isBeyondRepair && was != null && Arrays.equals(was.value(), value);
         if (fits) {
             damaged.remove(key);
             noticed.remove(key);

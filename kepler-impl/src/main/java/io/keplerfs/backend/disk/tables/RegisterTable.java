@@ -32,8 +32,9 @@ public record RegisterTable(SqlConnection sql, DigestTable digests, LoggedValues
     public static final String THIS_KEY = " WHERE bucket = ?1 AND shard = ?2 AND key = ?3";
 
     /** Where {@link #COLUMNS} has them. */
-    private static final int VALUE = 8;
+    private static final int ACCEPTED = 6;
 
+    private static final int VALUE = 8;
     private static final int CHECKSUM = 11;
     private static final int SPAN = 12;
 
@@ -404,11 +405,18 @@ public record RegisterTable(SqlConnection sql, DigestTable digests, LoggedValues
         }
     }
 
-    /** The damaged row as it was, if this value from the log fits its checksum. */
+    /**
+     * The damaged row as it was, if this value from the log or from another owner fits its checksum. That owner may have the same value
+     * under another ballot, so the ballot in the row is tried too.
+     */
     Optional<RegisterRow> restored(LogEntry.Accepted entry) {
+        return restored(entry, row -> entry.ballot()).or(() -> restored(entry, row -> row.ballot(ACCEPTED)));
+    }
+
+    private Optional<RegisterRow> restored(LogEntry.Accepted entry, SqlConnection.RowMapper<Ballot> accepted) {
         return byKey(entry.key(), row -> {
                     try {
-                        return Optional.of(checked(entry.key(), row, entry.ballot(), entry.value()));
+                        return Optional.of(checked(entry.key(), row, accepted.map(row), entry.value()));
                     } catch (SQLException stillDamaged) {
                         return Optional.<RegisterRow>empty();
                     }
@@ -441,7 +449,7 @@ public record RegisterTable(SqlConnection sql, DigestTable digests, LoggedValues
         byte[] inRow = row.bytes(VALUE);
         byte[] value =
                 inRow.length > 0 || span.isNone() ? inRow : values.read(span).value();
-        return new Stored(checked(key, row, row.ballot(6), value), span, true);
+        return new Stored(checked(key, row, row.ballot(ACCEPTED), value), span, true);
     }
 
     private static RegisterRow checked(RegisterKey key, SqlRow row, Ballot accepted, byte[] value) throws SQLException {
