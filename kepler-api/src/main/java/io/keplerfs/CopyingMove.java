@@ -1,5 +1,6 @@
 package io.keplerfs;
 
+import io.keplerfs.text.AttributeNotes;
 import io.keplerfs.text.MoveNote;
 import io.keplerfs.text.S3Notes;
 import io.keplerfs.work.Hashes;
@@ -8,7 +9,9 @@ import java.io.InputStream;
 import java.io.OutputStream;
 import java.security.DigestInputStream;
 import java.security.MessageDigest;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import org.jspecify.annotations.NullMarked;
 
@@ -67,7 +70,7 @@ final class CopyingMove {
         }
     }
 
-    /** A copy does not keep all notes of S3, or that of a move. */
+    /** Whether a copy that is made now would have the description of this one. */
     private static boolean hasInherited(FileInfo source, FileInfo copy, PutOptions options) {
         if (!options.notes().equals(Notes.NONE) || options.notesAtEnd().isPresent()) {
             return true;
@@ -75,10 +78,15 @@ final class CopyingMove {
         return (!options.metadata().isEmpty() || source.metadata().equals(copy.metadata()))
                 && (!options.contentType().equals(FileInfo.DEFAULT_CONTENT_TYPE)
                         || source.contentType().equals(copy.contentType()))
-                && source.notes().pairs().entrySet().stream()
-                        .filter(note ->
-                                !S3Notes.isOfS3(note.getKey()) && !note.getKey().equals(MoveNote.NAME))
-                        .allMatch(copy.notes().pairs().entrySet()::contains);
+                && inheritable(source.notes()).equals(inheritable(copy.notes()));
+    }
+
+    /** A copy has its own hold, grants and encryption, and not the traces of a move. */
+    private static Notes inheritable(Notes notes) {
+        Map<String, String> pairs = new HashMap<>(notes.pairs());
+        pairs.keySet().removeAll(S3Notes.OF_STORED_BYTES);
+        pairs.keySet().removeAll(List.of(S3Notes.OWNER, S3Notes.ACL, MoveNote.NAME));
+        return new Notes(AttributeNotes.isTagOfWriter(notes.tag()) ? notes.tag() : "", pairs, Hold.NONE);
     }
 
     private static byte[] digestOf(FileSnapshot file) throws IOException {

@@ -114,6 +114,25 @@ public abstract class BucketContract extends VersionsContract {
     }
 
     @Test
+    void aRepeatedMoveLeavesASourceThatHasLostANoteOrHasAnotherTag() throws Exception {
+        PutOptions typed = PutOptions.defaults().withContentType("x/y");
+        Notes first = Notes.NONE.withTag("first").with("reviewed", "yes").with("s3.tags", "{\"a\":\"b\"}");
+        for (Notes later : List.of(
+                first.without("reviewed"), first.without("s3.tags"), first.withTag("later"), first.withTag(""))) {
+            bucket.put("in", OLD, PutOptions.defaults().withNotes(first));
+            PutOptions retry = typed.retryOf(bucket.copy("in", "out", typed).version());
+            bucket.annotate("in", Optional.empty(), notes -> later);
+
+            assertThatThrownBy(() -> bucket.move("in", "out", retry), "a move after %s", later)
+                    .isInstanceOf(PreconditionFailedException.class);
+
+            bucket.annotate("in", Optional.empty(), notes -> first);
+            bucket.move("in", "out", retry);
+            assertThat(bucket.exists("in")).isFalse();
+        }
+    }
+
+    @Test
     void aMoveWithAnOldFencingTokenLeavesItsSource() throws Exception {
         bucket.put("held", OLD, PutOptions.defaults().withFencingToken(2));
 
