@@ -9,6 +9,7 @@ import java.util.Comparator;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
+import java.util.function.BinaryOperator;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
@@ -48,7 +49,10 @@ public record ExpiredHistory(Map<String, Instant> horizons, boolean removesKeys,
 
     /** Reads the note. A user's own note with that name counts as none. */
     public static ExpiredHistory of(BucketSettings settings) {
-        String note = settings.notes().getOrDefault(NOTE, "");
+        return parse(settings.notes().getOrDefault(NOTE, ""));
+    }
+
+    static ExpiredHistory parse(String note) {
         Matcher head = HEAD.matcher(note);
         if (!head.lookingAt()) {
             return NONE;
@@ -73,15 +77,29 @@ public record ExpiredHistory(Map<String, Instant> horizons, boolean removesKeys,
 
     /** The settings with this as their note. */
     public BucketSettings addTo(BucketSettings settings) {
-        if (horizons.isEmpty()) {
-            return settings;
-        }
+        return horizons.isEmpty() ? settings : settings.withNote(NOTE, toNote());
+    }
+
+    /** Whatever this or the other one may have lost. */
+    public ExpiredHistory and(ExpiredHistory other) {
+        Map<String, Instant> latest = new TreeMap<>(horizons);
+        other.horizons.forEach(
+                (prefix, horizon) -> latest.merge(prefix, horizon, BinaryOperator.maxBy(Comparator.naturalOrder())));
+        return new ExpiredHistory(latest, removesKeys || other.removesKeys, leavesGaps || other.leavesGaps);
+    }
+
+    /** A horizon in the future stems from a wrong clock. */
+    ExpiredHistory notAfter(Instant now) {
+        Map<String, Instant> possible = new TreeMap<>(horizons);
+        possible.replaceAll((prefix, horizon) -> horizon.isAfter(now) ? now : horizon);
+        return new ExpiredHistory(possible, removesKeys, leavesGaps);
+    }
+
+    String toNote() {
         String note = toNote(horizons);
-        return settings.withNote(
-                NOTE,
-                note.length() <= MAX_LENGTH
-                        ? note
-                        : toNote(Map.of("", horizonBelow("").orElseThrow())));
+        return note.length() <= MAX_LENGTH
+                ? note
+                : toNote(Map.of("", horizonBelow("").orElseThrow()));
     }
 
     private String toNote(Map<String, Instant> written) {

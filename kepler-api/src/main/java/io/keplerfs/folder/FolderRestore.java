@@ -38,13 +38,15 @@ final class FolderRestore {
      * @param last the newest version that is no marker. It counts only if {@code then} is one
      * @param then null if all versions are later
      * @param next the oldest version after the time, null if there is none
+     * @param unversioned the version after the time that was written while versioning was off or suspended, null if there is none
      */
     private record Past(
             String name,
             FileVersion newest,
             FileVersion last,
             @Nullable FileVersion then,
-            @Nullable FileVersion next) {
+            @Nullable FileVersion next,
+            @Nullable FileVersion unversioned) {
         String key() {
             return newest.file().key();
         }
@@ -155,13 +157,14 @@ final class FolderRestore {
                 break;
             } else if (past == null || !past.key().equals(key)) {
                 visit(past, visitor);
-                past = new Past(key.substring(nameAt), version, version, null, null);
+                past = new Past(key.substring(nameAt), version, version, null, null, null);
             }
             if (past.then() == null) {
                 FileVersion last = past.last().marker() ? version : past.last();
+                FileVersion unversioned = version.file().versioned() ? past.unversioned() : version;
                 past = version.file().modifiedAt().isAfter(time)
-                        ? new Past(past.name(), past.newest(), last, null, version)
-                        : new Past(past.name(), past.newest(), last, version, past.next());
+                        ? new Past(past.name(), past.newest(), last, null, version, unversioned)
+                        : new Past(past.name(), past.newest(), last, version, past.next(), past.unversioned());
             }
         }
         visit(past, visitor);
@@ -178,7 +181,7 @@ final class FolderRestore {
     private void restore(Past past, @Nullable FileInfo current, boolean keepsVersions) throws IOException {
         FileVersion then = past.then();
         FileInfo wanted = then == null || then.marker() ? null : then.file();
-        Optional<String> gap = gaps.ofKey(then, past.next());
+        Optional<String> gap = gaps.ofKey(then, past.next(), past.unversioned());
         if (gap.isPresent() && (current == null || !options.putOptions().onlyIfAbsent())) {
             throw new IOException(gap.get() + (current == null ? "" : ". The present file stays"));
         } else if (then == null

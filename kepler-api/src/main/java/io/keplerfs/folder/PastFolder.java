@@ -67,7 +67,7 @@ public final class PastFolder {
      * FileResult.Action#UNCHANGED unchanged}.
      *
      * <p>A file also fails, and stays as it is, if the version that it had at that time may be gone because of
-     * lifecycle rules. If whole files may be gone without a trace, one more failure with the name {@code *} says so.
+     * lifecycle rules, or because versioning was off or suspended. If whole files may be gone without a trace, one more failure with the name {@code *} says so.
      *
      * @param options with {@link FolderOptions#withDelete()}, a file that was created after that time is deleted. Otherwise it is
      *     {@linkplain FileResult.Action#SKIPPED skipped}

@@ -5,6 +5,7 @@ import io.keplerfs.BucketSettings.Versioning;
 import io.keplerfs.CopyAccess;
 import io.keplerfs.ExpiredHistory;
 import io.keplerfs.KeplerProvider;
+import io.keplerfs.LostHistory;
 import io.keplerfs.Notes;
 import io.keplerfs.PreconditionFailedException;
 import io.keplerfs.text.ExpiryNote;
@@ -456,7 +457,8 @@ public final class RestorePlan {
     private static Stream<String> differingNotes(BucketSettings backup, BucketSettings bucket) {
         return Stream.of(backup, bucket)
                 .flatMap(settings -> portable(settings).notes().keySet().stream())
-                .filter(note -> !note.equals(RESTORED_FROM) && !isEqual(backup, bucket, note))
+                .filter(note ->
+                        !note.equals(RESTORED_FROM) && !note.equals(LostHistory.NOTE) && !isEqual(backup, bucket, note))
                 .distinct()
                 .sorted();
     }

@@ -1,14 +1,17 @@
 package io.keplerfs.folder;
 
 import static io.keplerfs.folder.FileResult.Action.DELETED;
+import static io.keplerfs.folder.FileResult.Action.FAILED;
 import static io.keplerfs.folder.FileResult.Action.SKIPPED;
 import static io.keplerfs.folder.FileResult.Action.TRANSFERRED;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.catchThrowableOfType;
 import static org.assertj.core.api.Assertions.entry;
 import static org.awaitility.Awaitility.await;
 
+import com.google.common.collect.Maps;
 import io.keplerfs.Bucket;
 import io.keplerfs.BucketInfo;
 import io.keplerfs.BucketSettings;
@@ -19,11 +22,14 @@ import io.keplerfs.ExpiryRule;
 import io.keplerfs.FileInfo;
 import io.keplerfs.FileVersion;
 import io.keplerfs.InvalidRequestException;
+import io.keplerfs.LostHistory;
 import io.keplerfs.NotFoundException;
 import io.keplerfs.Notes;
 import io.keplerfs.PutOptions;
 import io.keplerfs.admin.ClusterAdmin;
 import io.keplerfs.admin.Quota;
+import io.keplerfs.restore.RestorePlan;
+import io.keplerfs.text.ExpiryNote;
 import io.keplerfs.values.VersionId;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -34,6 +40,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Random;
+import java.util.SplittableRandom;
+import java.util.TreeMap;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -274,6 +282,20 @@ class PastFolderTest extends FolderCase {
     }
 
     @Test
+    void theNoteOfTheLostHistoryKeepsItsFormat() {
+        ExpiredHistory expired = new ExpiredHistory(Map.of("a b/", Instant.ofEpochMilli(7)), true, false);
+        BucketSettings before = expired.addTo(BucketSettings.DEFAULTS.withExpiry("a b/", Duration.ofDays(1)));
+        BucketSettings on = BucketSettings.DEFAULTS.withVersioning(Versioning.ON);
+
+        BucketSettings first = LostHistory.recordedIn(on, before, true, Instant.ofEpochMilli(8));
+        BucketSettings second =
+                LostHistory.recordedIn(on.withVersioning(Versioning.SUSPENDED), first, false, Instant.ofEpochMilli(9));
+
+        assertThat(first.notes()).containsOnly(entry("kepler.lost-history", "lost/1 8 - 1 1 0 7:a+b%2F"));
+        assertThat(second.notes()).containsOnly(entry("kepler.lost-history", "lost/1 8 9 1 1 0 7:a+b%2F"));
+    }
+
+    @Test
     void aVersionThatHasOutlastedANewerOneReplacesNoFile() throws IOException {
         store("a");
         FileInfo wanted = bucket.put("a", new byte[1]);
@@ -309,8 +331,162 @@ class PastFolderTest extends FolderCase {
 
         assertThat(failedNames(
                         () -> PastFolder.of(cluster, plain.name(), "", before).restore(DELETE)))
-                .containsExactly("a");
+                .containsExactly("*", "a");
         assertThat(plain.get("a")).hasSize(2);
+    }
+
+    private void setVersioning(Versioning versioning) throws IOException {
+        cluster.changeBucket(bucket.name(), settings -> settings.withVersioning(versioning));
+    }
+
+    @Test
+    void filesThatWereDeletedBeforeVersioningFailTheRestore() throws IOException {
+        bucket = newBucket();
+        store("top/deleted", "top/again", "top/same", "gone/deleted");
+        Instant before = moment();
+        for (String key : List.of("top/deleted", "top/again", "gone/deleted")) {
+            bucket.delete(key);
+        }
+        setVersioning(Versioning.ON);
+        Instant since = moment();
+        overwrite("top/again");
+        overwrite("top/same");
+
+        assertThat(failedNames(() -> past("top", before).restore(DELETE))).containsExactly("*", "again");
+        assertThat(failedNames(() -> past("gone", before).restore(PLAIN))).containsExactly("*");
+
+        assertThat(contents(Folder.of(bucket))).containsOnly(entry("top/again", "bad"), entry("top/same", "top/same"));
+        assertThat(past("top/same", before).restore(PLAIN).unchanged()).isOne();
+        assertThat(past("", since).restore(DELETE).deleted()).isOne();
+    }
+
+    @Test
+    void aBucketThatWasEmptiedBeforeVersioningIsNotTakenForANewOne() throws IOException {
+        bucket = newBucket();
+        store("a");
+        Instant before = moment();
+        bucket.delete("a");
+        setVersioning(Versioning.ON);
+        cluster.changeBucket(bucket.name(), settings -> BucketSettings.DEFAULTS.withVersioning(Versioning.ON));
+
+        assertThat(failedNames(() -> past("", before).restore(PLAIN))).containsExactly("*");
+    }
+
+    @Test
+    void aBucketWithVersionsFromItsFirstFileOnKnowsAllEarlierTimes() throws IOException {
+        bucket = newBucket();
+        Instant empty = moment();
+        setVersioning(Versioning.ON);
+        store("a");
+
+        assertThat(past("", empty).restore(DELETE).deleted()).isOne();
+        assertThat(past("", Instant.EPOCH).restore(DELETE).unchanged()).isOne();
+        assertThat(cluster.bucketInfo(bucket.name()).settings().notes()).isEmpty();
+    }
+
+    @Test
+    void aVersionThatASuspensionHasOverwrittenIsNotTakenForAnOlderOne() throws IOException {
+        store("changed", "deleted", "later", "same");
+        Instant kept = moment();
+        setVersioning(Versioning.SUSPENDED);
+        bucket.put("changed", new byte[1]);
+        bucket.put("deleted", new byte[1]);
+        Instant suspended = moment();
+        setVersioning(Versioning.ON);
+        Instant between = moment();
+        overwrite("changed");
+        overwrite("later");
+        setVersioning(Versioning.SUSPENDED);
+        overwrite("changed");
+        bucket.delete("deleted");
+        setVersioning(Versioning.ON);
+
+        for (Instant time : List.of(suspended, between)) {
+            assertThat(failedNames(() -> past("", time).restore(DELETE))).containsExactly("changed", "deleted");
+        }
+
+        assertThat(contents(Folder.of(bucket)))
+                .containsOnly(entry("changed", "bad"), entry("later", "later"), entry("same", "same"));
+        assertThat(past("", kept).restore(DELETE).transferred()).isEqualTo(2);
+    }
+
+    @Test
+    void aFileFromBeforeVersioningThatASuspensionHasOverwrittenIsNotTakenForANewOne() throws IOException {
+        bucket = newBucket();
+        store("a");
+        setVersioning(Versioning.ON);
+        Instant before = moment();
+        overwrite("a");
+        setVersioning(Versioning.SUSPENDED);
+        overwrite("a");
+        setVersioning(Versioning.ON);
+
+        assertThat(failedNames(() -> past("", before).restore(DELETE))).containsExactly("a");
+        assertThat(keys()).containsExactly("a");
+    }
+
+    /** Draws puts, deletes and changes of the versioning. A restore must give each file its content of that time, or report it. */
+    @Test
+    void noDrawnHistoryRestoresAWrongFileWithoutAFailure() throws IOException {
+        for (int seed = 0; seed < 15; seed++) {
+            bucket = newBucket();
+            Map<Instant, Map<String, String>> pasts = drawHistory(new SplittableRandom(seed));
+            setVersioning(Versioning.ON);
+            for (Map.Entry<Instant, Map<String, String>> then : pasts.entrySet()) {
+                results.clear();
+                catchThrowableOfType(
+                        FolderException.class, () -> past("", then.getKey()).restore(heard.withDelete()));
+
+                List<String> failed = namesOf(FAILED);
+                Map<String, String> now = contents(Folder.of(bucket));
+                assertThat(Maps.difference(then.getValue(), now))
+                        .as("seed %d, with the failures %s", seed, failed)
+                        .satisfies(wrong -> {
+                            assertThat(failed)
+                                    .containsAll(wrong.entriesDiffering().keySet());
+                            assertThat(failed)
+                                    .containsAll(wrong.entriesOnlyOnRight().keySet());
+                            assertThat(wrong.entriesOnlyOnLeft().keySet())
+                                    .allMatch(key -> failed.contains(key) || failed.contains("*"));
+                        });
+            }
+        }
+    }
+
+    /** Returns the files at some times. */
+    private Map<Instant, Map<String, String>> drawHistory(SplittableRandom random) throws IOException {
+        Map<Instant, Map<String, String>> pasts = new TreeMap<>();
+        for (int step = 0; step < 16; step++) {
+            String key = "file-" + random.nextInt(2);
+            switch (random.nextInt(6)) {
+                case 0 -> setVersioning(Versioning.ON);
+                case 1 -> setVersioning(Versioning.SUSPENDED);
+                case 2 -> bucket.delete(key);
+                default -> bucket.put(key, ("step " + step).getBytes(UTF_8));
+            }
+            if (step % 3 == 0) {
+                pasts.put(moment(), contents(Folder.of(bucket)));
+            }
+        }
+        return pasts;
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void theSettingsOfABackupTellWhatAFormerRuleHasRemoved(boolean isLengthened) throws IOException {
+        Instant before = moment().minus(Duration.ofDays(2));
+        ExpiryRule rule = ExpiryRule.oldVersions("logs/", Duration.ofDays(1));
+        ExpiredHistory expired = new ExpiredHistory(Map.of("logs/", before.plusSeconds(1)), true, false);
+        cluster.changeBucket(bucket.name(), settings -> expired.addTo(settings.withExpiry(rule)));
+        List<ExpiryRule> rules =
+                isLengthened ? List.of(ExpiryRule.oldVersions("logs/", Duration.ofDays(30))) : List.of();
+        BucketInfo changed = cluster.changeBucket(bucket.name(), settings -> settings.withExpiryRules(rules));
+
+        BucketSettings afterRound = RestorePlan.portable(changed.settings()).withNote(ExpiryNote.ROUND, "1 2");
+        HistoryGaps gaps = new HistoryGaps(new BucketInfo("files", moment(), afterRound), before);
+
+        assertThat(gaps.ofVanishedKeys("logs/")).isPresent();
+        assertThat(gaps.ofVanishedKeys("docs/")).isEmpty();
     }
 
     @Test

@@ -6,6 +6,7 @@ import io.keplerfs.BucketSettings;
 import io.keplerfs.ExpiredHistory;
 import io.keplerfs.ExpiryRule;
 import io.keplerfs.IndeterminateException;
+import io.keplerfs.LostHistory;
 import io.keplerfs.UnavailableException;
 import io.keplerfs.text.ExpiryNote;
 import io.keplerfs.text.S3Notes;
@@ -42,6 +43,7 @@ record SettingSteps(Deployment deployment, String bucket) {
                 .withoutNote(S3Notes.LIFECYCLE_ROUND)
                 .withoutNote(ExpiryNote.ROUND)
                 .withoutNote(ExpiredHistory.NOTE)
+                .withoutNote(LostHistory.NOTE)
                 .withoutNote("kepler.restored-from")
                 .withoutNote("kepler.spare-of");
     }

@@ -16,6 +16,7 @@ import io.keplerfs.Hold;
 import io.keplerfs.KeplerCluster;
 import io.keplerfs.KeplerNode;
 import io.keplerfs.KeplerOptions;
+import io.keplerfs.LostHistory;
 import io.keplerfs.Notes;
 import io.keplerfs.PartInfo;
 import io.keplerfs.PartUpload;
@@ -100,7 +101,8 @@ class VersionSalvageTest {
     private static List<Object> describe(KeplerCluster cluster) throws IOException {
         List<Object> all = new ArrayList<>();
         for (BucketInfo bucket : cluster.buckets()) {
-            all.add(bucket.settings());
+            // Rebuilt files have new dates, so their bucket keeps versions only since the rebuild.
+            all.add(bucket.settings().withoutNote(LostHistory.NOTE));
             Versions versions = cluster.bucket(bucket.name()).versions();
             for (FileVersion version : versions.list("")) {
                 FileInfo file = version.file();

@@ -4,6 +4,7 @@ import io.keplerfs.BucketInfo;
 import io.keplerfs.KeplerCluster;
 import io.keplerfs.KeplerException;
 import io.keplerfs.ListOptions;
+import io.keplerfs.LostHistory;
 import io.keplerfs.UnavailableException;
 import io.keplerfs.admin.AccessKeys;
 import io.keplerfs.admin.ClusterAdmin;
@@ -72,7 +73,10 @@ public record ClusterConfig(
                     .find()
                     .filter(info -> !ReservedNotes.isSystem(info))
                     .ifPresent(info -> buckets.add(new BucketConfig(
-                            new BucketInfo(info.name(), info.createdAt(), RestorePlan.portable(info.settings())),
+                            new BucketInfo(
+                                    info.name(),
+                                    info.createdAt(),
+                                    RestorePlan.portable(info.settings()).withoutNote(LostHistory.NOTE)),
                             listed.getValue(),
                             FollowRule.allIn(info.settings()).stream()
                                     .map(Follower::of)

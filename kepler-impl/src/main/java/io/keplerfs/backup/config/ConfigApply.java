@@ -4,6 +4,7 @@ import com.google.common.collect.Maps;
 import io.keplerfs.BucketInfo;
 import io.keplerfs.BucketSettings;
 import io.keplerfs.KeplerCluster;
+import io.keplerfs.LostHistory;
 import io.keplerfs.PreconditionFailedException;
 import io.keplerfs.admin.AccessKey;
 import io.keplerfs.admin.AccessKeyOptions;
@@ -215,7 +216,7 @@ record ConfigApply(
                         present, present, "the bucket was restored or promoted, and takes no setting from the file")
                 .forEach(one -> steps.report(one.action(), one.subject(), one.detail()));
         new TreeMap<>(RestorePlan.portable(present).notes()).forEach((note, value) -> {
-            if (!exported.notes().containsKey(note)) {
+            if (!exported.notes().containsKey(note) && !note.equals(LostHistory.NOTE)) {
                 steps.report(
                         Action.KEEP,
                         RestorePlan.nameOf(note) + " of " + saved.name(),

@@ -2,6 +2,7 @@ package io.keplerfs.backup.config;
 
 import com.google.gson.JsonParseException;
 import io.keplerfs.BucketSettings;
+import io.keplerfs.LostHistory;
 import io.keplerfs.admin.ConfigBackup.Action;
 import io.keplerfs.admin.ConfigBackup.Difference;
 import io.keplerfs.base.policy.MalformedPolicyException;
@@ -105,7 +106,9 @@ public record SettingsMerge(String bucket, BucketSettings saved, boolean isUnuse
     /** The settings that are not at their default, by their names for people. */
     static Map<String, String> byName(BucketSettings settings) {
         Map<String, String> named = new TreeMap<>();
-        settings.notes().forEach((note, value) -> named.put(RestorePlan.nameOf(note), value));
+        settings.withoutNote(LostHistory.NOTE)
+                .notes()
+                .forEach((note, value) -> named.put(RestorePlan.nameOf(note), value));
         if (settings.versioning() != BucketSettings.Versioning.OFF) {
             named.put("versioning", settings.versioning().name().toLowerCase(Locale.ROOT));
         }

@@ -2,6 +2,7 @@ package io.keplerfs.backup.recovery;
 
 import com.google.gson.JsonParseException;
 import io.keplerfs.BucketSettings;
+import io.keplerfs.LostHistory;
 import io.keplerfs.Notes;
 import io.keplerfs.base.policy.AccessRequest;
 import io.keplerfs.base.policy.ConditionKey;
@@ -48,7 +49,11 @@ public record SettingsRisk(String original, BucketSettings backup, String name, 
         Set<String> erased = new TreeSet<>(stricter());
         backup.notes().forEach((note, value) -> {
             boolean counts = switch (note) {
-                case S3Notes.OWNER, RestorePlan.REGION, S3Notes.ENCRYPTION, RestorePlan.RESTORED_FROM -> false;
+                case S3Notes.OWNER,
+                        RestorePlan.REGION,
+                        S3Notes.ENCRYPTION,
+                        RestorePlan.RESTORED_FROM,
+                        LostHistory.NOTE -> false;
                 case S3Notes.POLICY, S3Notes.ACL -> original.equals(name);
                 case ExpiryNote.RULES -> !bucket.expiry().containsAll(backup.expiry());
                 default -> !note.startsWith(ExpiryNote.OF_APPLICATION);

@@ -109,6 +109,11 @@ public final class ChangeBatch {
         return pages.stream().flatMap(page -> page.rows().stream()).anyMatch(row -> BallotFloor.isFloor(row.key()));
     }
 
+    /** Whether no owner has a value, a tombstone or the trace of a removed tombstone behind the cursor. */
+    public boolean isEmpty() {
+        return !hasMore() && pages.stream().allMatch(page -> page.rows().isEmpty());
+    }
+
     /** Whether owners have stamps above this batch. */
     public boolean hasMore() {
         return limit < Long.MAX_VALUE;

@@ -226,6 +226,7 @@ public final class BackupLaws implements Workload {
                     settings.notes(),
                     note -> !note.equals(ExpiryNote.ROUND)
                             && !note.equals("kepler.expired")
+                            && !note.equals("kepler.lost-history")
                             && !note.equals(RestorePlan.RESTORING));
         }
 

@@ -17,6 +17,7 @@ import io.keplerfs.DeleteOptions;
 import io.keplerfs.ForbiddenException;
 import io.keplerfs.KeplerCluster;
 import io.keplerfs.ListOptions;
+import io.keplerfs.LostHistory;
 import io.keplerfs.UnavailableException;
 import io.keplerfs.admin.AccessKeyOptions;
 import io.keplerfs.admin.BackupProgress;
@@ -176,7 +177,8 @@ class ConfigBackupTest {
             story.fresh.bucket("used").put("private", new byte[1]);
             assertThat(subjects(story.apply(story.export(story.old), RESTORE), Action.KEEP))
                     .containsExactly("ACL of used", "expiry of used", "note team of used", "versioning of versions");
-            assertThat(story.fresh.bucketInfo("used").settings()).isEqualTo(strict.withNote("team", "new"));
+            assertThat(story.fresh.bucketInfo("used").settings().withoutNote(LostHistory.NOTE))
+                    .isEqualTo(strict.withNote("team", "new"));
         });
     }
 
@@ -1121,8 +1123,10 @@ class ConfigBackupTest {
                     .ignoringFieldsMatchingRegexes("clusterId", ".*createdAt")
                     .isEqualTo(saved.config());
             for (String bucket : List.of("photos", "plain")) {
-                assertThat(RestorePlan.portable(fresh.bucketInfo(bucket).settings()))
-                        .isEqualTo(RestorePlan.portable(old.bucketInfo(bucket).settings()));
+                assertThat(RestorePlan.portable(fresh.bucketInfo(bucket).settings())
+                                .withoutNote(LostHistory.NOTE))
+                        .isEqualTo(RestorePlan.portable(old.bucketInfo(bucket).settings())
+                                .withoutNote(LostHistory.NOTE));
             }
             for (String key : FILES) {
                 assertThat(fresh.bucket("photos").get(key)).isEqualTo(key.getBytes(UTF_8));

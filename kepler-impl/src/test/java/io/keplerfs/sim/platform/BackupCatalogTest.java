@@ -3,7 +3,10 @@ package io.keplerfs.sim.platform;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.keplerfs.Bucket;
+import io.keplerfs.BucketSettings;
 import io.keplerfs.DeleteOptions;
+import io.keplerfs.ExpiredHistory;
+import io.keplerfs.ExpiryRule;
 import io.keplerfs.FileInfo;
 import io.keplerfs.FileVersion;
 import io.keplerfs.KeplerCluster;
@@ -18,6 +21,10 @@ import io.keplerfs.backup.site.SiteKeys;
 import io.keplerfs.backup.site.VersionList;
 import io.keplerfs.cluster.view.release.Release;
 import io.keplerfs.files.EmbeddedCluster;
+import io.keplerfs.folder.FileResult;
+import io.keplerfs.folder.FolderException;
+import io.keplerfs.folder.FolderOptions;
+import io.keplerfs.folder.PastFolder;
 import io.keplerfs.inner.TrashBucket;
 import io.keplerfs.inner.UploadPath;
 import io.keplerfs.sim.platform.InstanceBackup.Settings;
@@ -28,6 +35,7 @@ import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.function.BiConsumer;
 import org.junit.jupiter.api.Tag;
@@ -123,6 +131,52 @@ class BackupCatalogTest {
             assertThat(BackupCatalogTest.<byte[]>atTarget(run, copies -> copies.get(SiteKeys.CATALOG)))
                     .asString()
                     .doesNotContain("made-up-secret");
+        });
+    }
+
+    @Test
+    void aRestoredBucketKnowsWhichOfItsVersionsItHadLost() {
+        PlatformRun.check(temporary(), run -> {
+            CatalogScenes scenes = new CatalogScenes(run);
+            Instant unversioned = scenes.ask(cluster ->
+                    cluster.createBucket("reports").put("docs/a", new byte[1]).modifiedAt());
+            run.world.pass(Duration.ofSeconds(1));
+            FileInfo expired = scenes.ask(cluster -> {
+                cluster.bucket("reports").delete("docs/a");
+                cluster.changeBucket(
+                        "reports",
+                        settings -> settings.withVersioning(BucketSettings.Versioning.ON)
+                                .withExpiry(ExpiryRule.oldVersions("logs/", Duration.ofMinutes(1))));
+                return cluster.bucket("reports").put("logs/a", new byte[1]);
+            });
+            run.world.pass(Duration.ofSeconds(1));
+            // The platform runs no rounds of expiry, so this does what a round would do.
+            scenes.ask(cluster -> {
+                Bucket reports = cluster.bucket("reports");
+                Instant replaced = reports.put("logs/a", new byte[2]).modifiedAt();
+                cluster.changeBucket("reports", new ExpiredHistory(Map.of("logs/", replaced), false, false)::addTo);
+                return reports.versions().delete("logs/a", expired.version(), DeleteOptions.defaults());
+            });
+            scenes.ask(cluster -> cluster.changeBucket("reports", settings -> settings.withExpiryRules(List.of())));
+            run.world.pass(CatalogScenes.SAVED_WITHIN);
+
+            scenes.recreateAndCompare();
+
+            assertThat(failuresOfRestore(scenes, "docs/", unversioned)).containsExactly("*");
+            assertThat(failuresOfRestore(scenes, "logs/", expired.modifiedAt())).containsExactly("a");
+        });
+    }
+
+    private static List<String> failuresOfRestore(CatalogScenes scenes, String folder, Instant time) {
+        return scenes.ask(cluster -> {
+            try {
+                PastFolder.of(cluster, "reports", folder, time).restore(FolderOptions.defaults());
+                return List.of();
+            } catch (FolderException incomplete) {
+                return incomplete.report().failures().stream()
+                        .map(FileResult::name)
+                        .toList();
+            }
         });
     }
 

@@ -1,0 +1,115 @@
+package io.keplerfs;
+
+import io.keplerfs.BucketSettings.Versioning;
+import io.keplerfs.text.ExpiryNote;
+import io.keplerfs.text.S3Notes;
+import java.time.Instant;
+import java.util.Comparator;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+import org.jspecify.annotations.NullMarked;
+
+/**
+ * Tells which versions a bucket may have lost under its former settings. The node that changes the versioning or the rules of a bucket
+ * records this in a note, in the same commit. Unlike the note of {@link ExpiredHistory}, it changes only with the settings, so backups
+ * keep it.
+ *
+ * <pre>
+ * "lost/1" | versioned since | first suspended at | the note of {@link ExpiredHistory}
+ * </pre>
+ *
+ * <p>Spaces separate the fields. A time is in milliseconds since 1970, or "-".
+ *
+ * <p>Internal: it is public only for the other parts of KeplerFS, and is not for applications.
+ *
+ * @param versionedSince when the bucket began to keep versions. Empty if no file was written before
+ * @param firstSuspendedAt when its versioning was first suspended. Empty if it never was, or if an earlier release has done that
+ * @param expired what the rules had removed when they were last changed
+ * @hidden
+ */
+@NullMarked
+@SuppressWarnings("InvalidBlockTag") // Error Prone does not know @hidden
+public record LostHistory(
+        Optional<Instant> versionedSince, Optional<Instant> firstSuspendedAt, ExpiredHistory expired) {
+    /** The name of the note. It is no setting, and counts in no comparison of settings. */
+    public static final String NOTE = "kepler.lost-history";
+
+    /** That of a bucket which has kept every version. */
+    public static final LostHistory NONE = new LostHistory(Optional.empty(), Optional.empty(), ExpiredHistory.NONE);
+
+    private static final String HEAD = "lost/1";
+    private static final String NO_TIME = "-";
+    private static final Pattern FORMAT = Pattern.compile(HEAD + " (-|[0-9]{1,18}) (-|[0-9]{1,18}) (.*)");
+
+    /** Reads the note. A user's own note with that name counts as none. */
+    public static LostHistory of(BucketSettings settings) {
+        Matcher note = FORMAT.matcher(settings.notes().getOrDefault(NOTE, ""));
+        return note.matches()
+                ? new LostHistory(timeOf(note.group(1)), timeOf(note.group(2)), ExpiredHistory.parse(note.group(3)))
+                : NONE;
+    }
+
+    private static Optional<Instant> timeOf(String field) {
+        return field.equals(NO_TIME) ? Optional.empty() : Optional.of(Instant.ofEpochMilli(Long.parseLong(field)));
+    }
+
+    private static String textOf(Optional<Instant> time) {
+        return time.map(known -> Long.toString(Math.max(0, known.toEpochMilli())))
+                .orElse(NO_TIME);
+    }
+
+    /**
+     * The settings that a bucket gets if a caller asks for a change. The caller can add to the note, as a restore does, but cannot
+     * take anything from it.
+     *
+     * @param wasWritten whether the bucket may ever have had a file. It counts only if the change {@link #beginsVersions}
+     */
+    public static BucketSettings recordedIn(
+            BucketSettings asked, BucketSettings before, boolean wasWritten, Instant now) {
+        LostHistory known = of(before).and(of(asked));
+        Optional<Instant> versionedSince = Optional.of(now).filter(time -> wasWritten && beginsVersions(before, asked));
+        Optional<Instant> suspendedAt = Optional.empty();
+        if (before.versioning() == Versioning.ON && asked.versioning() == Versioning.SUSPENDED) {
+            suspendedAt = Optional.of(now);
+        } else if (before.versioning() == Versioning.SUSPENDED
+                && asked.versioning() == Versioning.ON
+                && known.firstSuspendedAt.isEmpty()) {
+            // Nobody has recorded when this suspension began, and a later one must not pass for the first.
+            suspendedAt = Optional.of(Instant.EPOCH);
+        }
+        ExpiredHistory expired =
+                changesRules(before, asked) ? ExpiredHistory.of(before).notAfter(now) : ExpiredHistory.NONE;
+        return known.and(new LostHistory(versionedSince, suspendedAt, expired)).addTo(asked);
+    }
+
+    /** Whether deletes leave markers after this change, and did not before. */
+    public static boolean beginsVersions(BucketSettings before, BucketSettings after) {
+        return before.versioning() == Versioning.OFF && after.versioning() != Versioning.OFF;
+    }
+
+    private static boolean changesRules(BucketSettings before, BucketSettings after) {
+        return Stream.of(ExpiryNote.RULES, S3Notes.LIFECYCLE)
+                .anyMatch(rules ->
+                        !Objects.equals(before.notes().get(rules), after.notes().get(rules)));
+    }
+
+    private LostHistory and(LostHistory other) {
+        return new LostHistory(
+                Stream.concat(versionedSince.stream(), other.versionedSince.stream())
+                        .max(Comparator.naturalOrder()),
+                Stream.concat(firstSuspendedAt.stream(), other.firstSuspendedAt.stream())
+                        .min(Comparator.naturalOrder()),
+                expired.and(other.expired));
+    }
+
+    private BucketSettings addTo(BucketSettings settings) {
+        return equals(NONE)
+                ? settings
+                : settings.withNote(
+                        NOTE,
+                        String.join(" ", HEAD, textOf(versionedSince), textOf(firstSuspendedAt), expired.toNote()));
+    }
+}
