@@ -2,6 +2,8 @@ package io.keplerfs;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.keplerfs.text.ExpiryNote;
+import io.keplerfs.text.S3Notes;
 import java.net.URLDecoder;
 import java.net.URLEncoder;
 import java.time.Instant;
@@ -50,6 +52,22 @@ public record ExpiredHistory(Map<String, Instant> horizons, boolean removesKeys,
     /** Reads the note. A user's own note with that name counts as none. */
     public static ExpiredHistory of(BucketSettings settings) {
         return parse(settings.notes().getOrDefault(NOTE, ""));
+    }
+
+    /**
+     * A bucket that was restored from a backup has versions from before its creation. It lacks the note of its rules until their first
+     * round, so until then they may have removed any of those. Empty if no rules wait for that round.
+     */
+    public static Optional<ExpiredHistory> beforeFirstRound(BucketInfo bucket) {
+        Map<String, String> notes = bucket.settings().notes();
+        boolean awaitsRound = (notes.containsKey(ExpiryNote.RULES)
+                        && notes.getOrDefault(ExpiryNote.ROUND, "").isEmpty())
+                || (notes.containsKey(S3Notes.LIFECYCLE)
+                        && notes.getOrDefault(S3Notes.LIFECYCLE_ROUND, "").isEmpty());
+        return awaitsRound
+                ? Optional.of(new ExpiredHistory(
+                        Map.of("", bucket.createdAt()), /* removesKeys= */ true, /* leavesGaps= */ true))
+                : Optional.empty();
     }
 
     static ExpiredHistory parse(String note) {

@@ -67,8 +67,8 @@ public record LostHistory(
      *
      * @param wasWritten whether the bucket may ever have had a file. It counts only if the change {@link #beginsVersions}
      */
-    public static BucketSettings recordedIn(
-            BucketSettings asked, BucketSettings before, boolean wasWritten, Instant now) {
+    public static BucketSettings recordedIn(BucketSettings asked, BucketInfo bucket, boolean wasWritten, Instant now) {
+        BucketSettings before = bucket.settings();
         LostHistory known = of(before).and(of(asked));
         Optional<Instant> versionedSince = Optional.of(now).filter(time -> wasWritten && beginsVersions(before, asked));
         Optional<Instant> suspendedAt = Optional.empty();
@@ -82,6 +82,9 @@ public record LostHistory(
         }
         ExpiredHistory expired =
                 changesRules(before, asked) ? ExpiredHistory.of(before).notAfter(now) : ExpiredHistory.NONE;
+        if (expired.horizons().isEmpty() && before.versioning() != Versioning.OFF && endsRule(before, asked)) {
+            expired = ExpiredHistory.beforeFirstRound(bucket).orElse(expired);
+        }
         return known.and(new LostHistory(versionedSince, suspendedAt, expired)).addTo(asked);
     }
 
@@ -94,6 +97,12 @@ public record LostHistory(
         return Stream.of(ExpiryNote.RULES, S3Notes.LIFECYCLE)
                 .anyMatch(rules ->
                         !Objects.equals(before.notes().get(rules), after.notes().get(rules)));
+    }
+
+    private static boolean endsRule(BucketSettings before, BucketSettings after) {
+        String lifecycle = before.notes().get(S3Notes.LIFECYCLE);
+        return !after.expiry().containsAll(before.expiry())
+                || (lifecycle != null && !lifecycle.equals(after.notes().get(S3Notes.LIFECYCLE)));
     }
 
     private LostHistory and(LostHistory other) {

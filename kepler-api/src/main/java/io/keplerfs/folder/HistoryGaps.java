@@ -5,10 +5,7 @@ import io.keplerfs.ExpiredHistory;
 import io.keplerfs.FileVersion;
 import io.keplerfs.Hold;
 import io.keplerfs.LostHistory;
-import io.keplerfs.text.ExpiryNote;
-import io.keplerfs.text.S3Notes;
 import java.time.Instant;
-import java.util.Map;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
@@ -20,23 +17,11 @@ final class HistoryGaps {
 
     HistoryGaps(BucketInfo bucket, Instant time) {
         this.lost = LostHistory.of(bucket.settings());
-        this.expired = expiredIn(bucket, time).and(lost.expired());
+        this.expired = ExpiredHistory.beforeFirstRound(bucket)
+                .filter(any -> time.isBefore(bucket.createdAt()))
+                .orElse(ExpiredHistory.of(bucket.settings()))
+                .and(lost.expired());
         this.time = time;
-    }
-
-    /**
-     * A bucket that was restored from a backup has versions from before its creation. It lacks the note of its rules until their first
-     * round, so until then they may have removed any of those.
-     */
-    private static ExpiredHistory expiredIn(BucketInfo bucket, Instant time) {
-        Map<String, String> notes = bucket.settings().notes();
-        boolean awaitsRound = (notes.containsKey(ExpiryNote.RULES)
-                        && notes.getOrDefault(ExpiryNote.ROUND, "").isEmpty())
-                || (notes.containsKey(S3Notes.LIFECYCLE)
-                        && notes.getOrDefault(S3Notes.LIFECYCLE_ROUND, "").isEmpty());
-        return awaitsRound && time.isBefore(bucket.createdAt())
-                ? new ExpiredHistory(Map.of("", bucket.createdAt()), /* removesKeys= */ true, /* leavesGaps= */ true)
-                : ExpiredHistory.of(bucket.settings());
     }
 
     /**

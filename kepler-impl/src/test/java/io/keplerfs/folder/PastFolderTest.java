@@ -287,9 +287,13 @@ class PastFolderTest extends FolderCase {
         BucketSettings before = expired.addTo(BucketSettings.DEFAULTS.withExpiry("a b/", Duration.ofDays(1)));
         BucketSettings on = BucketSettings.DEFAULTS.withVersioning(Versioning.ON);
 
-        BucketSettings first = LostHistory.recordedIn(on, before, true, Instant.ofEpochMilli(8));
-        BucketSettings second =
-                LostHistory.recordedIn(on.withVersioning(Versioning.SUSPENDED), first, false, Instant.ofEpochMilli(9));
+        BucketSettings first =
+                LostHistory.recordedIn(on, new BucketInfo("any", Instant.EPOCH, before), true, Instant.ofEpochMilli(8));
+        BucketSettings second = LostHistory.recordedIn(
+                on.withVersioning(Versioning.SUSPENDED),
+                new BucketInfo("any", Instant.EPOCH, first),
+                false,
+                Instant.ofEpochMilli(9));
 
         assertThat(first.notes()).containsOnly(entry("kepler.lost-history", "lost/1 8 - 1 1 0 7:a+b%2F"));
         assertThat(second.notes()).containsOnly(entry("kepler.lost-history", "lost/1 8 9 1 1 0 7:a+b%2F"));

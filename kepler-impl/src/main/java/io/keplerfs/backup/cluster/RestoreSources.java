@@ -107,8 +107,8 @@ record RestoreSources(BackupPlan plan, BackupEnvironment environment, OwnCluster
             Optional<SiteClaim> claim = bucket.getValue().copies.claim;
             // After an adoption by hand, only the buckets that nobody has adopted are left.
             boolean isLeft = ofClaim.isPresent()
-                    || claim.map(SiteClaim::writtenAt)
-                            .filter(latest.get()::isAfter)
+                    || claim.filter(one ->
+                                    one.bypassesCatalog() || one.writtenAt().isBefore(latest.get()))
                             .isPresent();
             if (isLeft && (!place.isRoot() || (claim.isPresent() && hasBelow(seen.home(), place, VersionList.LISTS)))) {
                 outdated.add(bucket.getKey());

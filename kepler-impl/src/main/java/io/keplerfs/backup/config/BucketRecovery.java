@@ -23,11 +23,14 @@ import io.keplerfs.restore.InnerCopy.Adoption;
 import io.keplerfs.restore.InnerCopy.Summary;
 import io.keplerfs.restore.RestoreDestination;
 import io.keplerfs.restore.RestorePlan;
+import io.keplerfs.text.ExpiryNote;
+import io.keplerfs.text.S3Notes;
 import io.keplerfs.values.Target;
 import java.io.IOException;
 import java.time.Instant;
 import java.util.Collections;
 import java.util.Comparator;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -215,8 +218,11 @@ record BucketRecovery(
                     SettingsMerge.withoutEndedRules(SettingsMerge.tightened(bucket, claimed, exported), exported);
             SettingsRisk risk = afterRestore(bucket, closed, stage);
             Set<String> changed = RestorePlan.compare(claimed, closed).keySet();
-            if (Collections.disjoint(
-                    changed, RestorePlan.compare(closed, risk.bucket()).keySet())) {
+            Set<String> notTaken =
+                    new HashSet<>(RestorePlan.compare(closed, risk.bucket()).keySet());
+            // An application sets its rules when it starts, and that must not cost the bucket its protections.
+            notTaken.removeAll(Set.of(RestorePlan.nameOf(ExpiryNote.RULES), RestorePlan.nameOf(S3Notes.LIFECYCLE)));
+            if (Collections.disjoint(changed, notTaken)) {
                 changed.forEach(setting -> steps.report(
                         Action.KEEP,
                         setting + " of " + bucket,

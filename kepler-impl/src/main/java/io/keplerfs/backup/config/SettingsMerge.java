@@ -18,6 +18,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
 
@@ -46,11 +47,14 @@ public record SettingsMerge(String bucket, BucketSettings saved, boolean isUnuse
 
     /** A rule that was removed or lengthened must not delete the restored files. */
     static BucketSettings withoutEndedRules(BucketSettings settings, BucketSettings later) {
-        Map<String, String> notes = new HashMap<>(settings.notes());
-        notes.entrySet()
-                .removeIf(note -> ExpiryNote.hasRules(note.getKey())
-                        && !note.getValue().equals(later.notes().get(note.getKey())));
-        return new BucketSettings(settings.versioning(), settings.holds(), notes);
+        BucketSettings kept = later.expiry().containsAll(settings.expiry())
+                ? settings
+                : settings.withExpiryRules(settings.expiry().stream()
+                        .filter(later.expiry()::contains)
+                        .toList());
+        return Objects.equals(kept.notes().get(S3Notes.LIFECYCLE), later.notes().get(S3Notes.LIFECYCLE))
+                ? kept
+                : kept.withoutNote(S3Notes.LIFECYCLE);
     }
 
     BucketSettings into(BucketSettings present) {

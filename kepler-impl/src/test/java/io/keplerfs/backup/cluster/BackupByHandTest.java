@@ -7,6 +7,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.keplerfs.Bucket;
 import io.keplerfs.BucketSettings;
+import io.keplerfs.ExpiryRule;
 import io.keplerfs.InMemoryNetwork;
 import io.keplerfs.KeplerNode;
 import io.keplerfs.KeplerOptions;
@@ -38,6 +39,8 @@ import org.junit.jupiter.params.provider.ValueSource;
 @Tag("long")
 class BackupByHandTest {
     private static final Duration PATIENCE = Duration.ofMinutes(1);
+
+    private static final ExpiryRule KEPT_RULE = ExpiryRule.files("tmp/", Duration.ofDays(7));
 
     @TempDir
     Path directory;
@@ -285,14 +288,16 @@ class BackupByHandTest {
     /** Loses a cluster in which a paused mirror has missed a new Deny and the end of a grant and of an expiry rule. */
     private ConfigBackup loseWithOutdatedClaim(KeplerTestCluster offsite, Target target) throws Exception {
         try (KeplerNode lost = start("lost", target, "offsite")) {
-            BucketSettings open = withPolicy(BucketSettings.DEFAULTS, "Allow").withExpiry("", Duration.ofDays(1));
+            BucketSettings open = withPolicy(BucketSettings.DEFAULTS, "Allow")
+                    .withExpiry("", Duration.ofDays(1))
+                    .withExpiry(KEPT_RULE);
             lost.cluster().createBucket("exports", open);
             lost.cluster().bucket("exports").put("a", new byte[1]);
             awaitCopy(offsite, "copy", ".kepler/buckets/exports/a");
             awaitMirrors(lost);
             lost.cluster().admin().mirrors().pause("exports", "offsite");
             lost.cluster()
-                    .changeBucket("exports", now -> withPolicy(now, "Deny").withExpiryRules(List.of()));
+                    .changeBucket("exports", now -> withPolicy(now, "Deny").withExpiryRules(List.of(KEPT_RULE)));
             Bucket copies = offsite.cluster().bucket("copy");
             await().atMost(PATIENCE).until(() -> new String(copies.get(SiteKeys.CATALOG), UTF_8).contains("Deny"));
             return ConfigBackup.of(lost.cluster());
@@ -302,7 +307,7 @@ class BackupByHandTest {
     private static void assertHasLatestSettings(KeplerNode node) throws IOException {
         BucketSettings settings = node.cluster().bucketInfo("exports").settings();
         assertThat(settings.notes().get(S3Notes.POLICY)).contains("Deny").doesNotContain("Allow");
-        assertThat(settings.expiry()).isEmpty();
+        assertThat(settings.expiry()).containsExactly(KEPT_RULE);
     }
 
     @ParameterizedTest
@@ -324,14 +329,18 @@ class BackupByHandTest {
         }
     }
 
-    @Test
-    void aLaterExportEndsTheExpiryRulesOfItsBackup() throws Exception {
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void aLaterExportEndsTheExpiryRulesOfItsBackup(boolean hasApplicationStarted) throws Exception {
         try (KeplerTestCluster offsite = KeplerTestCluster.startWithS3(1)) {
             Target target = targetWith(offsite, "copy").withBucket("copy");
             ConfigBackup export = loseWithOutdatedClaim(offsite, target);
             replaceDateOfEntries(offsite);
 
             try (KeplerNode next = start("next", target, KeplerOptions.NO_BACKUP)) {
+                if (hasApplicationStarted) {
+                    next.cluster().createBucket("exports", BucketSettings.DEFAULTS.withExpiry(KEPT_RULE));
+                }
                 export.apply(
                         next.cluster(), ConfigBackup.ApplyOptions.defaults().withRestore(name -> target), line -> {});
 

@@ -134,8 +134,9 @@ class BackupCatalogTest {
         });
     }
 
-    @Test
-    void aRestoredBucketKnowsWhichOfItsVersionsItHadLost() {
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void aRestoredBucketKnowsWhichOfItsVersionsItHadLost(boolean endsRuleAfterRestore) {
         PlatformRun.check(temporary(), run -> {
             CatalogScenes scenes = new CatalogScenes(run);
             Instant unversioned = scenes.ask(cluster ->
@@ -157,13 +158,19 @@ class BackupCatalogTest {
                 cluster.changeBucket("reports", new ExpiredHistory(Map.of("logs/", replaced), false, false)::addTo);
                 return reports.versions().delete("logs/a", expired.version(), DeleteOptions.defaults());
             });
-            scenes.ask(cluster -> cluster.changeBucket("reports", settings -> settings.withExpiryRules(List.of())));
+            Offsite.Call<?> endRule =
+                    cluster -> cluster.changeBucket("reports", settings -> settings.withExpiryRules(List.of()));
+            if (!endsRuleAfterRestore) {
+                scenes.ask(endRule);
+            }
             run.world.pass(CatalogScenes.SAVED_WITHIN);
 
             scenes.recreateAndCompare();
+            scenes.ask(endRule);
 
             assertThat(failuresOfRestore(scenes, "docs/", unversioned)).containsExactly("*");
-            assertThat(failuresOfRestore(scenes, "logs/", expired.modifiedAt())).containsExactly("a");
+            assertThat(failuresOfRestore(scenes, "logs/", expired.modifiedAt()))
+                    .containsExactlyInAnyOrderElementsOf(endsRuleAfterRestore ? List.of("a", "*") : List.of("a"));
         });
     }
 
