@@ -18,6 +18,7 @@ import io.keplerfs.ListOptions;
 import io.keplerfs.NotFoundException;
 import io.keplerfs.PreconditionFailedException;
 import io.keplerfs.PutOptions;
+import io.keplerfs.jdbc.UploadSweeper;
 import io.keplerfs.values.VersionId;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
@@ -30,6 +31,7 @@ import java.util.List;
 import java.util.Random;
 import java.util.UUID;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.stream.Stream;
 import org.awaitility.Awaitility;
 import org.awaitility.core.ConditionFactory;
 import org.junit.jupiter.api.AfterEach;
@@ -152,6 +154,32 @@ class ConflictsTest {
                 .actual()
                 .iterator()
                 .next();
+    }
+
+    @Test
+    void anErasureDropsTheEarlierConflictsOfItsFolderThatNoRowNames() throws Exception {
+        start();
+        UploadSweeper sweeper =
+                UploadSweeper.of(nodes.get(0).cluster(), "files/documents/", () -> Stream.of("documents/4/needed"));
+        List<String> keys = List.of("documents/4/needed", "documents/4/photo", "documents/42/photo");
+        isolate(2);
+        heldUp(2);
+        for (String key : keys) {
+            later(bucket(2).put(key, new byte[] {1}, FAST));
+            later(bucket(0).put(key, new byte[] {2}));
+        }
+        heal(2);
+        delivered();
+        bucket(0).delete("documents/4/photo");
+        assertThat(bucket(0).conflicts().list("documents/")).hasSize(keys.size());
+
+        try (sweeper) {
+            assertThat(sweeper.erase("documents/4").erasedKeys()).containsExactly("documents/4/photo");
+        }
+
+        assertThat(bucket(0).conflicts().list("documents/"))
+                .extracting(conflict -> conflict.loser().key())
+                .containsExactlyInAnyOrder("documents/4/needed", "documents/42/photo");
     }
 
     @Test
