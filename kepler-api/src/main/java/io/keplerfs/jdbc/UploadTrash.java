@@ -23,6 +23,7 @@ import io.keplerfs.UnavailableException;
 import io.keplerfs.Waiting;
 import io.keplerfs.inner.InnerBucket;
 import io.keplerfs.inner.Trait;
+import io.keplerfs.inner.TrashEntry;
 import io.keplerfs.inner.UploadPath;
 import io.keplerfs.restore.StateDate;
 import java.time.Instant;
@@ -30,6 +31,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
@@ -60,9 +62,6 @@ final class UploadTrash {
     }
 
     private static final String RESERVATION = "reserved-by-sweep";
-
-    /** This note has the version of its entry, so that it means nothing on a copy. */
-    private static final String SUPERSEDED = "superseded-in-trash";
 
     private static final String MOVED = "moved to the trash";
 
@@ -112,6 +111,7 @@ final class UploadTrash {
     List<FileInfo> moveIn(List<FileInfo> listed, SweepTime began) throws KeplerException {
         Map<String, FileInfo> entries = reserve(listed);
         List<Optional<FileInfo>> current = find(files, listed);
+        OptionalLong millis = clusterMillis();
         List<FileInfo> unchanged = new ArrayList<>();
         List<Copy> copies = new ArrayList<>();
         for (int i = 0; i < listed.size(); i++) {
@@ -119,7 +119,12 @@ final class UploadTrash {
             FileInfo entry = entries.get(file.key());
             if (entry != null && current.get(i).filter(now -> isSame(now, file)).isPresent()) {
                 unchanged.add(file);
-                copies.add(new Copy(Piece.of(file), file.key(), PutOptions.ifMatch(entry.etag())));
+                Copy copy = new Copy(Piece.of(file), file.key(), PutOptions.ifMatch(entry.etag()));
+                copies.add(
+                        millis.isEmpty()
+                                ? copy
+                                : copy.withOptions(copy.options()
+                                        .withVersion(TrashEntry.idOfCopy(file.version(), millis.getAsLong()))));
             }
         }
         List<Optional<KeplerException>> outcomes =
@@ -130,6 +135,14 @@ final class UploadTrash {
                 entries.values().stream().filter(UploadTrash::isReservation).toList());
         requireTrueDates(copied, began);
         return deleteIfSame(copied);
+    }
+
+    /** Empty behind a wrapper of the application. */
+    private OptionalLong clusterMillis() throws KeplerException {
+        Optional<InnerBucket> inner = InnerBucket.of(trash);
+        return inner.isEmpty()
+                ? OptionalLong.empty()
+                : Waiting.forResult(inner.get().newIdAsync()).notBeforeMillis();
     }
 
     /**
@@ -232,25 +245,22 @@ final class UploadTrash {
         return alone;
     }
 
-    /** Such an entry is an older version of its file. It expires like any other, but never comes back. */
-    static boolean isSuperseded(FileInfo entry) {
-        return entry.version().toString().equals(entry.notes().pairs().get(SUPERSEDED));
-    }
-
     boolean canReturn(String key) throws KeplerException {
-        return trash.find(key).filter(entry -> !isSuperseded(entry)).isPresent();
+        return trash.find(key).filter(entry -> !TrashEntry.isSuperseded(entry)).isPresent();
     }
 
-    /** Marks those of these entries whose key has a later file. The original of a move is older than its copy. */
+    /** Marks those of these entries whose key has a later file. A node does that too, before it removes such a file. */
     void markSuperseded(List<FileInfo> entries) throws KeplerException {
         for (FileInfo entry : entries) {
-            Optional<FileInfo> file = files.find(entry.key());
-            Optional<Long> written = file.isEmpty() ? Optional.empty() : writtenMillis(file.get());
-            if (written.isPresent() && written.get() > writtenMillis(entry).orElse(Long.MAX_VALUE)) {
+            FileInfo file = files.find(entry.key()).orElse(null);
+            if (file != null
+                    && TrashEntry.isSupersededBy(
+                            entry.version(), writtenMillis(entry), file.version(), writtenMillis(file))) {
                 try {
-                    String version = entry.version().toString();
                     var unused = trash.annotate(
-                            entry.key(), Optional.of(entry.version()), notes -> notes.with(SUPERSEDED, version));
+                            entry.key(),
+                            Optional.of(entry.version()),
+                            notes -> TrashEntry.superseded(entry.version(), notes));
                 } catch (KeplerException failure) {
                     var unused = succeeded(List.of(entry), List.of(Optional.of(failure)), "marked as replaced");
                 }

@@ -160,13 +160,16 @@ record EmbeddedVersions(String bucket, FileServices services, AsyncCalls calls)
             return requireWithDate(call.left()).thenCompose(record -> {
                 RegisterKey register = record.registerOf(bucket, key);
                 var removal = new FileChange.Removal(version, WriteCondition.of(options), options.overridesHold());
-                return services.quotas.noted(
-                        register,
-                        services.paths.commitAfter(
+                return services.files
+                        .trashEntries()
+                        .beforeRemoval(register, call)
+                        .thenCompose(marked -> services.quotas.noted(
                                 register,
-                                Terms.of(options, call, call.left()),
-                                call,
-                                terms -> services.edits.remove(register, write, removal, terms)));
+                                services.paths.commitAfter(
+                                        register,
+                                        Terms.of(options, call, call.left()),
+                                        call,
+                                        terms -> services.edits.remove(register, write, removal, terms))));
             });
         });
     }

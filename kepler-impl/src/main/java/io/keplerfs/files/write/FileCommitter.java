@@ -16,6 +16,7 @@ import io.keplerfs.PutOptions;
 import io.keplerfs.Receipt;
 import io.keplerfs.UnavailableException;
 import io.keplerfs.Waiting;
+import io.keplerfs.base.async.Deadline;
 import io.keplerfs.base.async.Futures;
 import io.keplerfs.base.async.Loop;
 import io.keplerfs.base.async.Patience;
@@ -83,6 +84,7 @@ public record FileCommitter(
         FastWrites fastWrites,
         CurrentVersionReader versions,
         QuotaGuard quotas,
+        TrashEntries trashEntries,
         Moves moves) {
     /** Fails if the bucket is missing, or takes no write of this durability. */
     private CompletableFuture<BucketRecord> findBucket(String bucket, Durability durability, Duration timeout) {
@@ -337,9 +339,16 @@ public record FileCommitter(
         return findBucket(bucket, asked.durability(), call.left())
                 .thenApply(record -> record.registerOf(bucket, key))
                 .thenCompose(register -> saveTargetOfMove(bucket, register, options, call)
-                        .thenCompose(saved -> delete(register, options, version, call)))
+                        .thenCompose(saved -> namesVersion(options)
+                                ? trashEntries.beforeRemoval(register, call)
+                                : completedFuture(false))
+                        .thenCompose(marked -> delete(register, options, version, call)))
                 .thenCompose(existed -> deleteFromTrash(bucket, key, options, existed, version, call)
                         .thenApply(gone -> existed));
+    }
+
+    private static boolean namesVersion(DeleteOptions options) {
+        return options.ifMatch().isPresent() || options.ifTag().isPresent();
     }
 
     /** The last step of a move deletes its source. If the backup got that before the target, it would have the file under neither key. */
@@ -358,31 +367,31 @@ public record FileCommitter(
 
     /**
      * Whoever deletes a key also means its copy in the trash of uploads. A delete that names a version does not, because the sweeps of
-     * every release end a move with one. A trash with a policy keeps its copy, because the gateways have not checked that policy. The
+     * every release end a move with one. A trash with a policy keeps its copy, because the gateways have not checked that policy.
+     * That copy only gets the mark that keeps it from taking the place of the deleted file. The
      * owners are asked for an unknown trash only if the file was missing, or if this node has no copies of the records.
      */
     private CompletableFuture<Boolean> deleteFromTrash(
             String bucket, String key, DeleteOptions options, boolean existed, VersionId version, CallContext call) {
         UploadPath swept = new UploadPath(bucket, "");
-        if (!swept.covers(key)
-                || options.ifMatch().isPresent()
-                || options.ifTag().isPresent()) {
+        if (!swept.covers(key) || namesVersion(options)) {
             return completedFuture(false);
         }
         boolean asksOwners = options.durability() != Durability.FAST && (!existed || views.isOutside());
         Function<BucketRecord, CompletableFuture<Boolean>> deleteCopy = trash -> {
+            RegisterKey copy = trash.registerOf(swept.trash(), key);
+            call.alsoChanges(swept.trash(), key);
+            if (trash.settings().notes().containsKey(S3Notes.POLICY)) {
+                return existed ? trashEntries.mark(copy, call.deadline) : completedFuture(false);
+            }
             DeleteOptions plain = DeleteOptions.defaults()
                     .withDurability(trash.keepsVersions() ? Durability.QUORUM : options.durability());
             DeleteOptions same = options.isRetry() ? plain.retryOf(version) : plain.withVersion(version);
-            call.alsoChanges(swept.trash(), key);
-            return delete(trash.registerOf(swept.trash(), key), same, version, call);
+            return delete(copy, same, version, call);
         };
-        return buckets.findRare(swept.trash(), asksOwners, call.left())
-                .thenCompose(found -> found.filter(
-                                trash -> bucket.equals(trash.settings().notes().get(UploadPath.TRASH_MARK)))
-                        .filter(trash -> !trash.settings().notes().containsKey(S3Notes.POLICY))
-                        .map(deleteCopy)
-                        .orElseGet(() -> completedFuture(false)))
+        return trashEntries
+                .findTrash(bucket, asksOwners, call.left())
+                .thenCompose(found -> found.map(deleteCopy).orElseGet(() -> completedFuture(false)))
                 .exceptionallyCompose(thrown -> Waiting.unwrap(thrown) instanceof NotFoundException
                         ? completedFuture(false)
                         : failedFuture(new IndeterminateException(
@@ -405,7 +414,7 @@ public record FileCommitter(
                 register,
                 Terms.of(options, call, call.left()),
                 call,
-                terms -> delete(register, WriteCondition.of(options), version, terms));
+                terms -> commitDelete(register, WriteCondition.of(options), version, terms));
     }
 
     /** For a delete that goes on without a caller, and that ends no move. It is never fast. */
@@ -414,8 +423,18 @@ public record FileCommitter(
         return delete(register, WriteCondition.of(options), version, terms);
     }
 
-    /** Deletes the version that is current at the commit. */
+    /** For the deletes that the node makes itself. Those of files have a condition, and those of parts have none. */
     CompletableFuture<Boolean> delete(RegisterKey register, WriteCondition condition, VersionId version, Terms terms) {
+        return condition.isNone()
+                ? commitDelete(register, condition, version, terms)
+                : trashEntries
+                        .beforeRemoval(register, Deadline.after(loop, terms.timeout()))
+                        .thenCompose(marked -> commitDelete(register, condition, version, terms));
+    }
+
+    /** Deletes the version that is current at the commit. */
+    private CompletableFuture<Boolean> commitDelete(
+            RegisterKey register, WriteCondition condition, VersionId version, Terms terms) {
         Manifest marker = Manifest.marker(version, WriteTime.now(loop));
         CommitRequest request =
                 new CommitRequest(register, version, marker, condition, FileChange.Origin.CALLER, true, terms);

@@ -10,6 +10,7 @@ import com.google.common.collect.ImmutableList;
 import io.keplerfs.Bucket;
 import io.keplerfs.BucketInfo;
 import io.keplerfs.BucketSettings;
+import io.keplerfs.Copy;
 import io.keplerfs.DeleteOptions;
 import io.keplerfs.Durability;
 import io.keplerfs.FileInfo;
@@ -24,7 +25,9 @@ import io.keplerfs.PartUploadInfo;
 import io.keplerfs.Piece;
 import io.keplerfs.PutOptions;
 import io.keplerfs.UnavailableException;
+import io.keplerfs.inner.InnerBucket;
 import io.keplerfs.inner.OutboxNote;
+import io.keplerfs.inner.PathChange;
 import io.keplerfs.inner.SweptPath;
 import io.keplerfs.inner.UploadPath;
 import io.keplerfs.inner.Variants;
@@ -35,6 +38,7 @@ import io.keplerfs.restore.StateDate;
 import io.keplerfs.sim.whole.SimThreads;
 import io.keplerfs.sim.whole.WholeNode;
 import io.keplerfs.sim.whole.World;
+import io.keplerfs.text.S3Notes;
 import io.keplerfs.values.VersionId;
 import java.sql.SQLException;
 import java.sql.SQLTransientConnectionException;
@@ -76,6 +80,9 @@ class SweepStoriesTest {
     /** Each runs once, before the next request with its name. */
     private final Map<String, SimThreads.Work<?>> before = new HashMap<>();
 
+    /** Each answers the next request with its name, in place of the node. */
+    private final Map<String, SimThreads.Carrier> instead = new HashMap<>();
+
     private final List<String> argumentsOfRequests = new ArrayList<>();
 
     private WholeNode node;
@@ -106,7 +113,10 @@ class SweepStoriesTest {
                     return CompletableFuture.failedFuture(lost);
                 }
             }
-            return world.threads.ended((CompletableFuture<?>) method.invoke(target, arguments));
+            SimThreads.Carrier other = instead.remove(method.getName());
+            return other != null
+                    ? other.send(target, method, arguments)
+                    : world.threads.ended((CompletableFuture<?>) method.invoke(target, arguments));
         });
         files = call(() -> cluster.createBucket("files"));
         trash = cluster.bucket("kepler-trash.files");
@@ -698,6 +708,97 @@ class SweepStoriesTest {
         secondPass();
         assertThat(secondPass().openErasures()).isZero();
         assertThat(in(files)).containsExactly("other");
+    }
+
+    private void assertThatNoFormerFileReturns() {
+        name("used", "unused");
+        SweepReport report = call(sweeper::sweep);
+        assertThat(in(files)).as("files after the removal").containsExactly("used");
+        assertThat(report.missingKeys()).containsExactly("documents/unused");
+    }
+
+    private FileInfo reuseKey() throws KeplerException {
+        return files.put("documents/unused", new byte[1], PutOptions.defaults().withNotes(Notes.NONE.withTag("later")));
+    }
+
+    /** A file system lets the node delete or move a file. */
+    private VersionId changePath(String key, PathChange change) throws KeplerException {
+        files.put("documents/", new byte[0]);
+        VersionId id = InnerBucket.require(files).changePath(key, change, PutOptions.defaults());
+        files.delete("documents/");
+        return id;
+    }
+
+    private boolean removeByEtag(FileInfo file) throws KeplerException {
+        return files.delete(file.key(), DeleteOptions.ifMatch(file.etag()));
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"etag", "tag", "version", "old version", "move", "path delete", "path move", "policy"})
+    void aReusedKeyDoesNotGetItsFormerFile(String removal) {
+        if (removal.equals("old version")) {
+            keepVersionsAndHolds();
+        }
+        oneFileLosesItsRow();
+        call(sweeper::sweep);
+        if (removal.equals("policy")) {
+            call(() -> cluster.changeBucket(trash.name(), now -> now.withNote(S3Notes.POLICY, "{\"Statement\":[]}")));
+        }
+        FileInfo later = call(this::reuseKey);
+
+        call(() -> switch (removal) {
+            case "etag" -> removeByEtag(later);
+            case "tag" -> files.delete(later.key(), DeleteOptions.defaults().withIfTag("later"));
+            case "move" -> files.move(later.key(), "elsewhere", PutOptions.defaults());
+            case "path delete" -> changePath(later.key(), new PathChange.Delete());
+            case "path move" -> changePath(later.key(), new PathChange.Move("documents-old", false));
+            case "policy" -> files.delete(later.key());
+            default -> files.versions().delete(later.key(), later.version(), DeleteOptions.defaults());
+        });
+
+        assertThatNoFormerFileReturns();
+        assertThat(in(trash)).containsExactly("unused");
+    }
+
+    /** The copy in the trash is then younger than the file that has replaced its original. */
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void aKeyThatIsReusedDuringAMoveDoesNotGetItsFormerFile(boolean isRemovedBeforeTheCopy) {
+        keepVersionsAndHolds();
+        oneFileLosesItsRow();
+        before.put("copyBatchAsync", () -> {
+            FileInfo later = reuseKey();
+            world.threads.sleep(ofSeconds(1));
+            return isRemovedBeforeTheCopy && removeByEtag(later);
+        });
+        call(sweeper::sweep);
+        if (!isRemovedBeforeTheCopy) {
+            call(() -> removeByEtag(files.find("documents/unused").orElseThrow()));
+        }
+
+        assertThatNoFormerFileReturns();
+    }
+
+    @Test
+    void aKeyThatIsReusedDuringAReturnDoesNotGetItsFormerFile() {
+        oneFileLosesItsRow();
+        call(sweeper::sweep);
+        name("used", "unused");
+        before.put("copyBatchAsync", () -> removeByEtag(reuseKey()));
+        call(sweeper::sweep);
+
+        assertThatNoFormerFileReturns();
+    }
+
+    /** Such a sweep gives its copy any id, and ends the move with a delete that names only the etag. */
+    @Test
+    void aFileThatAnEarlierReleaseHasMovedComesBack() {
+        oldRows("photo");
+        FileInfo file = call(() -> files.find("documents/photo")).orElseThrow();
+        call(() -> trash.join(file.key(), List.of(Piece.of(file)), PutOptions.defaults()));
+        call(() -> removeByEtag(file));
+
+        assertThat(call(sweeper::sweep).restoredKeys()).containsExactly("documents/photo");
     }
 
     private List<String> keysOfUploads() {

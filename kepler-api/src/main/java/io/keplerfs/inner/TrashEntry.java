@@ -1,0 +1,80 @@
+package io.keplerfs.inner;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.keplerfs.FileInfo;
+import io.keplerfs.Notes;
+import io.keplerfs.values.VersionId;
+import io.keplerfs.work.Hashes;
+import java.nio.ByteBuffer;
+import java.util.Optional;
+import org.jspecify.annotations.NullMarked;
+
+/**
+ * Tells whether an entry in the trash of uploads may still come back. It is <i>superseded</i> once a later file has had its key. It then
+ * expires like any other entry, but never comes back. Sweeps and nodes share these rules.
+ */
+@NullMarked
+public final class TrashEntry {
+    /** This note has the version of its entry, so that it means nothing on a copy. */
+    private static final String SUPERSEDED = "superseded-in-trash";
+
+    private static final int HASH_BITS = 31;
+
+    private TrashEntry() {}
+
+    public static boolean isSuperseded(FileInfo entry) {
+        return isSuperseded(entry.version(), entry.notes());
+    }
+
+    public static boolean isSuperseded(VersionId entry, Notes notes) {
+        return entry.toString().equals(notes.pairs().get(SUPERSEDED));
+    }
+
+    /** Adds the mark to the notes of an entry. */
+    public static Notes superseded(VersionId entry, Notes notes) {
+        return notes.with(SUPERSEDED, entry.toString());
+    }
+
+    /**
+     * Makes the id of the copy that a sweep puts into the trash.
+     *
+     * <pre>
+     * the 62 random bits = first 31 bits of SHA-256("trash " milliseconds)  first 31 bits of SHA-256(original id " " milliseconds)
+     * </pre>
+     */
+    public static VersionId idOfCopy(VersionId original, long nowMillis) {
+        return VersionId.notBefore(nowMillis, (checkOf(nowMillis) << HASH_BITS) | hash(original + " " + nowMillis));
+    }
+
+    /** Whether {@link #idOfCopy} has made this id for this original. */
+    public static boolean isCopyOf(VersionId entry, VersionId original) {
+        return entry.notBeforeMillis().stream().anyMatch(millis -> entry.equals(idOfCopy(original, millis)));
+    }
+
+    /**
+     * Whether the current file of a key is another one than the original of its entry. The ids of earlier releases and of restores name no
+     * original. Then the times of the cluster decide, because an original is older than its copy.
+     *
+     * @param file must have been read after the entry
+     */
+    public static boolean isSupersededBy(
+            VersionId entry, Optional<Long> entryMillis, VersionId file, Optional<Long> fileMillis) {
+        return namesOriginal(entry)
+                ? !isCopyOf(entry, file)
+                : fileMillis.isPresent() && fileMillis.get() > entryMillis.orElse(Long.MAX_VALUE);
+    }
+
+    private static boolean namesOriginal(VersionId entry) {
+        long check = (entry.uuid().getLeastSignificantBits() >>> HASH_BITS) & ((1L << HASH_BITS) - 1);
+        return entry.notBeforeMillis().stream().anyMatch(millis -> check == checkOf(millis));
+    }
+
+    private static long checkOf(long millis) {
+        return hash("trash " + millis);
+    }
+
+    private static long hash(String text) {
+        return ByteBuffer.wrap(Hashes.sha256().digest(text.getBytes(UTF_8))).getLong() >>> (Long.SIZE - HASH_BITS);
+    }
+}

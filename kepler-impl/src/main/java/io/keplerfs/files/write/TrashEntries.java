@@ -1,0 +1,144 @@
+package io.keplerfs.files.write;
+
+import static java.util.concurrent.CompletableFuture.completedFuture;
+import static java.util.concurrent.CompletableFuture.failedFuture;
+
+import io.keplerfs.NotFoundException;
+import io.keplerfs.PreconditionFailedException;
+import io.keplerfs.UnavailableException;
+import io.keplerfs.Waiting;
+import io.keplerfs.base.async.Deadline;
+import io.keplerfs.base.async.Patience;
+import io.keplerfs.base.wire.BucketNames;
+import io.keplerfs.cluster.register.Terms;
+import io.keplerfs.cluster.register.value.RegisterValue;
+import io.keplerfs.cluster.view.Views;
+import io.keplerfs.files.commit.FileEdits;
+import io.keplerfs.files.context.CallContext;
+import io.keplerfs.files.context.ManifestCommitter;
+import io.keplerfs.files.format.BucketRecord;
+import io.keplerfs.files.format.StoredVersion;
+import io.keplerfs.files.format.WriteTime;
+import io.keplerfs.files.lookup.BucketCatalog;
+import io.keplerfs.files.lookup.CurrentVersionReader;
+import io.keplerfs.inner.TrashEntry;
+import io.keplerfs.inner.UploadPath;
+import io.keplerfs.restore.StateDate;
+import io.keplerfs.spi.RegisterKey;
+import io.keplerfs.values.VersionId;
+import java.time.Duration;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
+
+/**
+ * Keeps a reused key from getting its former file out of the trash of uploads. A sweep brings an entry back if its key has no file, and
+ * cannot know that a later file has come and gone. So each removal of a file either deletes the entry, or marks it as {@linkplain TrashEntry
+ * superseded}. Thread-safe.
+ */
+public record TrashEntries(Views views, BucketCatalog buckets, CurrentVersionReader versions, FileEdits edits) {
+    /** @param asksOwners see {@link BucketCatalog#findRare} */
+    CompletableFuture<Optional<BucketRecord>> findTrash(String bucket, boolean asksOwners, Duration timeout) {
+        return buckets.findRare(new UploadPath(bucket, "").trash(), asksOwners, timeout)
+                .thenApply(found -> found.filter(
+                        trash -> bucket.equals(trash.settings().notes().get(UploadPath.TRASH_MARK))));
+    }
+
+    /** As {@link #beforeRemoval(RegisterKey, Deadline)}. A call that waits for the backup also waits for the mark. */
+    public CompletableFuture<Boolean> beforeRemoval(RegisterKey file, CallContext call) {
+        return beforeRemoval(file, call.deadline).thenApply(isMarked -> {
+            if (isMarked) {
+                call.alsoChanges(new UploadPath(BucketNames.bucketOf(file.bucket()), "").trash(), file.key());
+            }
+            return isMarked;
+        });
+    }
+
+    /**
+     * Marks the entry of a key, unless the current file is its original, as at the end of a sweep's move. The mark is true whether or not
+     * the removal follows, so it comes first, and no crash can separate the two. Completes with whether it has marked one.
+     */
+    CompletableFuture<Boolean> beforeRemoval(RegisterKey file, Deadline deadline) {
+        UploadPath swept = new UploadPath(BucketNames.bucketOf(file.bucket()), "");
+        if (!swept.covers(file.key()) || UploadPath.isTrash(swept.bucket())) {
+            return completedFuture(false);
+        }
+        Function<StoredVersion, CompletableFuture<Boolean>> isSuperseded =
+                entry -> versions.newest(file, deadline.left())
+                        .thenApply(value -> StoredVersion.current(value)
+                                .filter(current -> TrashEntry.isSupersededBy(
+                                        entry.id(), millisOf(entry), current.id(), millisOf(current)))
+                                .isPresent());
+        return findTrash(swept.bucket(), views.isOutside(), deadline.left())
+                .thenCompose(found -> found.map(
+                                trash -> markIf(trash.registerOf(swept.trash(), file.key()), isSuperseded, deadline))
+                        .orElseGet(() -> completedFuture(false)))
+                .exceptionallyCompose(thrown -> Waiting.unwrap(thrown) instanceof NotFoundException
+                        ? completedFuture(false)
+                        : failedFuture(new UnavailableException(
+                                ManifestCommitter.name(file)
+                                        + " was not removed, because a former file with its key could come back from "
+                                        + swept.trash() + ": "
+                                        + Waiting.unwrap(thrown).getMessage(),
+                                Waiting.unwrap(thrown))));
+    }
+
+    /** Marks whichever entry this register of a trash has. */
+    CompletableFuture<Boolean> mark(RegisterKey register, Deadline deadline) {
+        return markIf(register, entry -> completedFuture(true), deadline);
+    }
+
+    private CompletableFuture<Boolean> markIf(
+            RegisterKey register, Function<StoredVersion, CompletableFuture<Boolean>> isSuperseded, Deadline deadline) {
+        return versions.newest(register, deadline.left()).thenCompose(read -> {
+            StoredVersion entry = StoredVersion.current(read).orElse(null);
+            if (entry == null
+                    || TrashEntry.isSuperseded(entry.id(), entry.manifest().notes())) {
+                return completedFuture(false);
+            }
+            return isSuperseded
+                    .apply(entry)
+                    .thenCompose(isDue -> isDue ? writeMark(register, read, entry, deadline) : completedFuture(false))
+                    .exceptionallyCompose(thrown ->
+                            Waiting.unwrap(thrown) instanceof PreconditionFailedException && !deadline.isOver()
+                                    ? markIf(register, isSuperseded, deadline)
+                                    : failedFuture(thrown));
+        });
+    }
+
+    private CompletableFuture<Boolean> writeMark(
+            RegisterKey register, RegisterValue read, StoredVersion entry, Deadline deadline) {
+        return edits.history()
+                .committer
+                .newId()
+                .thenCompose(write -> edits.changeNotesAfter(
+                        register,
+                        read,
+                        write,
+                        TrashEntry.superseded(entry.id(), entry.manifest().notes()),
+                        Terms.quorum(Patience.ENDLESS, deadline.left())))
+                .thenApply(written -> true);
+    }
+
+    private static Optional<Long> millisOf(StoredVersion version) {
+        return Optional.of(version.manifest().written())
+                .filter(time -> !time.isTakenOver())
+                .map(WriteTime::clusterMillis);
+    }
+
+    /**
+     * Whether this is the copy of a sweep, into the trash or out of it, whose key has had a later file since the sweep has looked. Any other
+     * copy may have such a source.
+     */
+    CompletableFuture<Boolean> isOutdatedCopy(StoredRange source, VersionId copy, Duration timeout) {
+        if (buckets.known(source.register().bucket()).keepsVersions() && TrashEntry.isCopyOf(copy, source.version())) {
+            return versions.newest(source.register(), timeout)
+                    .thenApply(value -> StoredVersion.current(value)
+                            .filter(current -> current.id().equals(source.version()))
+                            .isEmpty());
+        }
+        return completedFuture(
+                TrashEntry.isSuperseded(source.version(), source.manifest().notes())
+                        && StateDate.isCopyOf(copy, source.version()));
+    }
+}
