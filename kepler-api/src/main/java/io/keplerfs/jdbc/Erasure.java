@@ -42,7 +42,7 @@ import java.util.function.Predicate;
  * otherwise                                it is deleted
  * </pre>
  *
- * <p>Unfinished uploads and conflicts from before the order go at once, unless a row names their key. Then it deletes the {@link Variants} there whose originals are no longer in the bucket.
+ * <p>The file of an outbox is as old as its put. Unfinished uploads and conflicts from before the order go at once, unless a row names their key. Then it deletes the {@link Variants} there whose originals are no longer in the bucket.
  *
  * <p>No query tells a row that is kept on purpose from one that a soft delete hides. So a spared file keeps the order open, and is reported.
  * The order never erases it, because its row may go months later by mistake. It is left to the ordinary sweep, or to a later order.
@@ -72,9 +72,6 @@ final class Erasure {
     private final Set<String> held = new TreeSet<>();
     private final Set<String> spared = new TreeSet<>();
     private final Set<String> left = new TreeSet<>();
-
-    /** The keys whose upload is older than the order, although its file may be newer. */
-    private final Set<String> begun = new TreeSet<>();
 
     /** Reads the order. */
     Erasure(
@@ -179,9 +176,6 @@ final class Erasure {
             }
         } else if (isConfirmed && scope.erasable().test(key) && !keys.contains(key)) {
             left.add(key);
-            if (isEarlier) {
-                begun.add(key);
-            }
         }
     }
 
@@ -254,7 +248,7 @@ final class Erasure {
         if (left.isEmpty() && (isConfirmed || order.isInert() || !isYoung(order.file()))) {
             close();
         } else if (isConfirmed && !isDryRun) {
-            order.narrowTo(settings, left, spared, scope.begun().or(begun::contains));
+            order.narrowTo(settings, left, spared);
         } else if (!isConfirmed
                 && !order.isInert()
                 && !left.isEmpty()
@@ -388,7 +382,14 @@ final class Erasure {
     }
 
     private boolean isLater(FileInfo file) throws KeplerException {
-        return !scope.begun().test(file.key()) && isWrittenLater(file);
+        return isWrittenLater(file) && !isPutEarlier(file);
+    }
+
+    /** An outbox writes its file any time after the application has handed the content over. */
+    private boolean isPutEarlier(FileInfo file) {
+        return OutboxNote.putTimeOf(file)
+                .map(put -> !isAfter(Optional.of(put.clusterMillis()), put.date(), orderMillis, order.time()))
+                .orElseGet(() -> file.notes().pairs().containsKey(OutboxNote.NAME));
     }
 
     /** A file that was restored by hand has the date of its original in its id. That outlasts a later restore of the cluster. */

@@ -33,8 +33,7 @@ import java.util.function.Predicate;
  * committed    the note "committed" has the end of the transaction, in milliseconds since 1970 by the clock of a node. The note
  *              "committed-in-cluster" has it in the time of the cluster, which counts until the bucket is made anew
  * narrowed     a pass has left files, whose keys are the content, as one piece of KeysInUse. The order covers no others any more.
- *              The key of a spared file is there with a NUL before it, and the note "spared" counts those keys.
- *              A key whose upload began before the order has the character 1 before it
+ *              The key of a spared file is there with a NUL before it, and the note "spared" counts those keys
  * inert        narrowed to spared files only. It erases nothing, and stays until they have gone or a later order names them
  * </pre>
  */
@@ -48,7 +47,6 @@ record ErasureOrder(FileInfo file) {
     private static final String COMMITTED_IN_CLUSTER = "committed-in-cluster";
     private static final String SPARED = "spared";
     private static final String MARK_OF_SPARED = "\0";
-    private static final String MARK_OF_BEGUN = "\1";
 
     /** Orders for one target can have the same time, and each needs its own file. */
     private static final int MOST_AT_ONCE = 100;
@@ -62,12 +60,8 @@ record ErasureOrder(FileInfo file) {
         }
     }
 
-    /**
-     * The keys that an order may still erase, and those that it only reports, because a pass has found a row for them.
-     *
-     * @param begun the erasable keys whose file counts as older than the order, because its upload was
-     */
-    record Scope(Predicate<String> erasable, Predicate<String> spared, Predicate<String> begun) {}
+    /** The keys that an order may still erase, and those that it only reports, because a pass has found a row for them. */
+    record Scope(Predicate<String> erasable, Predicate<String> spared) {}
 
     /** @throws IllegalArgumentException if the target is not below the path */
     static ErasureOrder store(SweepSettings settings, String target, Instant now) throws KeplerException {
@@ -202,10 +196,9 @@ record ErasureOrder(FileInfo file) {
      *
      * @param spared some of the keys
      */
-    void narrowTo(SweepSettings settings, Collection<String> keys, Set<String> spared, Predicate<String> begun)
-            throws KeplerException {
+    void narrowTo(SweepSettings settings, Collection<String> keys, Set<String> spared) throws KeplerException {
         List<String> marked = keys.stream()
-                .map(key -> spared.contains(key) ? MARK_OF_SPARED + key : begun.test(key) ? MARK_OF_BEGUN + key : key)
+                .map(key -> spared.contains(key) ? MARK_OF_SPARED + key : key)
                 .toList();
         byte[] content = KeysInUse.of(marked).toPieces(keys.size()).get(0);
         try {
@@ -238,14 +231,13 @@ record ErasureOrder(FileInfo file) {
     /** Reads which keys the order still covers. */
     Scope loadScope(SweepSettings settings) throws KeplerException {
         if (!isNarrowed()) {
-            return new Scope(this::names, key -> false, key -> false);
+            return new Scope(this::names, key -> false);
         }
         try {
             KeysInUse left = KeysInUse.ofPiece(trash(settings).get(file.key()));
-            Predicate<String> begun = key -> left.contains(MARK_OF_BEGUN + key);
-            return new Scope(begun.or(left::contains), key -> left.contains(MARK_OF_SPARED + key), begun);
+            return new Scope(left::contains, key -> left.contains(MARK_OF_SPARED + key));
         } catch (NotFoundException completed) {
-            return new Scope(key -> false, key -> false, key -> false);
+            return new Scope(key -> false, key -> false);
         }
     }
 

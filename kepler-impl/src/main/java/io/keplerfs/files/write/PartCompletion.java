@@ -36,6 +36,7 @@ import io.keplerfs.files.write.PartUploadRecord.Attempt;
 import io.keplerfs.inner.OutboxNote;
 import io.keplerfs.spi.RegisterKey;
 import io.keplerfs.values.VersionId;
+import java.time.Instant;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
@@ -227,9 +228,28 @@ public final class PartCompletion {
             }
         };
         return buckets.registerOf(BucketNames.bucketOf(name.bucket()), name.key(), call.left())
-                .thenCompose(
-                        file -> parts.joiner().write(targetOf(file, open, choice), join -> addParts(join, tags), gate))
+                .thenCompose(file -> notesOfFile(open, choice).thenApply(notes -> targetOf(file, open, choice, notes)))
+                .thenCompose(target -> parts.joiner().write(target, join -> addParts(join, tags), gate))
                 .thenCompose(this::finish);
+    }
+
+    /** An erasure must know when an outbox has got the content. Its order is in the trash, so files of other buckets need no such note. */
+    private CompletableFuture<Notes> notesOfFile(PartUploadRecord open, String choice) {
+        Notes notes = given.notes().equals(Notes.NONE) ? open.notes().without(OutboxNote.NAME) : given.notes();
+        if (OutboxNote.tableOf(records.info(name, open)).isEmpty()) {
+            return completedFuture(notes);
+        }
+        VersionId version = earlierAttempt(open, choice)
+                .map(Attempt::version)
+                .or(given::version)
+                .orElseThrow();
+        var time = new OutboxNote.PutTime(
+                Instant.ofEpochMilli(open.begun().dateMillis()), open.begun().clusterMillis());
+        return parts.put()
+                .committer()
+                .trashEntries()
+                .findTrash(BucketNames.bucketOf(name.bucket()), /* asksOwners= */ true, call.left())
+                .thenApply(trash -> trash.isPresent() ? time.addTo(notes, version) : notes);
     }
 
     /**
@@ -260,17 +280,18 @@ public final class PartCompletion {
         return open.attempt().filter(earlier -> earlier.choice().equals(choice));
     }
 
-    private PutTarget targetOf(RegisterKey file, PartUploadRecord open, String choice) {
+    private PutTarget targetOf(RegisterKey file, PartUploadRecord open, String choice, Notes notes) {
         WriteCondition condition = WriteCondition.of(given).orElse(open.condition());
-        return new PutTarget(file, condition.addTokenTo(options(open, choice)), condition, call, QuotaCredit.NONE);
+        return new PutTarget(
+                file, condition.addTokenTo(options(open, choice, notes)), condition, call, QuotaCredit.NONE);
     }
 
     /** An earlier attempt that may have happened is repeated under its id, so that the file is written once at most. */
-    private PutOptions options(PartUploadRecord open, String choice) {
+    private PutOptions options(PartUploadRecord open, String choice, Notes notes) {
         PutOptions options = Parts.plain(given)
                 .withContentType(open.contentType())
                 .withMetadata(open.metadata())
-                .withNotes(given.notes().equals(Notes.NONE) ? open.notes().without(OutboxNote.NAME) : given.notes());
+                .withNotes(notes);
         VersionId own = given.version().orElseThrow();
         options = given.inherits() ? options.withInheritance() : options;
         options = given.keepsAttributes() ? options.withKeptAttributes() : options;

@@ -688,6 +688,37 @@ class SweepStoriesTest {
         assertThat(in(trash)).isEmpty();
     }
 
+    private PartUpload handToOutbox(String name) {
+        PutOptions ofOutbox =
+                PutOptions.defaults().withoutExpiry().withNotes(Notes.NONE.with(OutboxNote.NAME, "table"));
+        PartUpload upload = call(() -> files.beginParts("documents/" + name, ofOutbox));
+        call(() -> upload.put(1, new byte[1]));
+        return upload;
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {0, -30, 30})
+    void anErasureTakesTheFileThatAnOutboxRelaysBeforeItsFirstPass(int skewSeconds) {
+        oldRows("4/photo");
+        PartUpload earlier = handToOutbox("4/earlier");
+        name("other");
+        world.pass(ofSeconds(1));
+        node.setSkew(ofSeconds(skewSeconds));
+        end(call(() -> sweeper.orderErasure("documents/4/")), true);
+        node.setSkew(Duration.ZERO);
+        world.pass(ofSeconds(1));
+        PartUpload later = handToOutbox("4/later");
+        FileInfo relayed = call(() -> earlier.complete(PutOptions.defaults()));
+        call(() -> later.complete(PutOptions.defaults()));
+        call(() -> files.join("documents/4/copy", List.of(Piece.of(relayed)), PutOptions.defaults()));
+
+        call(sweeper::carryOutErasures);
+
+        assertThat(secondPass().openErasures()).isZero();
+        assertThat(in(files)).containsExactly("4/copy", "4/later", "other");
+        assertThat(in(trash)).isEmpty();
+    }
+
     @Test
     void aFileThatReturnsJustBeforeItsEntryIsErasedGoesToo() {
         abandon("4/photo");
