@@ -42,7 +42,8 @@ import java.util.function.Predicate;
  * otherwise                                it is deleted
  * </pre>
  *
- * <p>The file of an outbox is as old as its put. Unfinished uploads and conflicts from before the order go at once, unless a row names their key. Then it deletes the {@link Variants} there whose originals are no longer in the bucket.
+ * <p>The file of an outbox is as old as its put, and the order waits for a file that a sweep may be {@linkplain ReturnNotices bringing back}.
+ * Unfinished uploads and conflicts from before the order go at once, unless a row names their key. Then it deletes the {@link Variants} there whose originals are no longer in the bucket.
  *
  * <p>No query tells a row that is kept on purpose from one that a soft delete hides. So a spared file keeps the order open, and is reported.
  * The order never erases it, because its row may go months later by mistake. It is left to the ordinary sweep, or to a later order.
@@ -61,6 +62,7 @@ final class Erasure {
     private final ErasureOrder order;
     private final ErasureOrder.Scope scope;
     private final UploadTrash places;
+    private final ReturnNotices returns;
     private final SweepTally tally;
     private final Sweep.Claim claim;
     private final SweepTime now;
@@ -78,6 +80,7 @@ final class Erasure {
             SweepSettings settings,
             ErasureOrder order,
             ErasureOrder.Creations creations,
+            ReturnNotices returns,
             SweepTally tally,
             Sweep.Claim claim,
             SweepTime now,
@@ -87,6 +90,7 @@ final class Erasure {
         this.order = order;
         this.scope = order.loadScope(settings);
         this.places = new UploadTrash(settings.cluster(), settings.path(), tally::fail);
+        this.returns = returns;
         this.tally = tally;
         this.claim = claim;
         this.now = now;
@@ -120,6 +124,9 @@ final class Erasure {
                     walk(bucket, order.target(), keys);
                 }
                 walk(bucket, order.targetFolder(), keys);
+            }
+            if (isConfirmed) {
+                returns.keysUnderWay().stream().filter(scope.erasable()).forEach(left::add);
             }
             left.removeIf(key -> isRepeated(key, erasures));
             spared.retainAll(left);
@@ -341,25 +348,10 @@ final class Erasure {
             due.removeIf(FileVersion::marker); // A version that stays must not become current again.
         }
         remove(bucket, due);
-        if (isInTrash && !isDryRun && !due.isEmpty()) {
-            repeatIfReturned(key, due);
-        }
         if (isInTrash) {
             due.stream()
                     .filter(entry -> entry.newest() && !entry.marker())
                     .forEach(entry -> tally.addToTrash(-1, entry.file().sizeBytes()));
-        }
-    }
-
-    /** A sweep that has outlasted its claim may have brought one of these entries back since the walk through the bucket. */
-    private void repeatIfReturned(String key, List<FileVersion> entries) throws KeplerException {
-        Optional<FileInfo> file = places.files.find(key);
-        if (file.isPresent()
-                && entries.stream()
-                        .anyMatch(entry -> StateDate.isCopyOf(
-                                file.get().version(), entry.file().version()))) {
-            order.repeatFor(settings, key, now.date());
-            tally.add(Count.OPEN_ERASURES, 1);
         }
     }
 
@@ -397,7 +389,7 @@ final class Erasure {
         StateDate state = StateDate.of(file, Instant.MIN);
         Optional<Long> written =
                 state.writer() == StateDate.Writer.USER ? places.writtenMillis(file) : Optional.empty();
-        return !isRestored && isAfter(written, state.time(), orderMillis, order.time()) && !places.isReturning(file);
+        return !isRestored && isAfter(written, state.time(), orderMillis, order.time()) && !returns.hasReturned(file);
     }
 
     private boolean isAfter(FileInfo file, FileInfo other) throws KeplerException {

@@ -65,18 +65,6 @@ record ErasureOrder(FileInfo file) {
 
     /** @throws IllegalArgumentException if the target is not below the path */
     static ErasureOrder store(SweepSettings settings, String target, Instant now) throws KeplerException {
-        return store(settings, target, settings.queryHash(), settings.sources(), now);
-    }
-
-    /** Orders the erasure of one of its keys anew, for the same query. */
-    void repeatFor(SweepSettings settings, String key, Instant now) throws KeplerException {
-        store(settings, key, note(QUERY), KeySources.in(file.notes()), now)
-                .commit(settings, Duration.ZERO, Duration.ZERO);
-    }
-
-    private static ErasureOrder store(
-            SweepSettings settings, String target, String query, KeySources sources, Instant now)
-            throws KeplerException {
         UploadPath path = settings.path();
         if (!UploadPath.isPossibleKey(target) || !path.covers(target) || target.equals(path.prefix())) {
             throw new IllegalArgumentException(
@@ -85,10 +73,11 @@ record ErasureOrder(FileInfo file) {
         }
         TrashBucket.prepare(settings.cluster(), path);
         PutOptions options = PutOptions.ifAbsent()
-                .withNotes(sources.addTo(Notes.NONE)
+                .withNotes(settings.sources()
+                        .addTo(Notes.NONE)
                         .with(PREFIX, path.prefix())
                         .with(TARGET, target)
-                        .with(QUERY, query)
+                        .with(QUERY, settings.queryHash())
                         .with(BUCKET, creationOfBucket(settings)));
         for (int attempt = 1; ; attempt++) {
             String key = folder(settings) + StoredKeys.hash(now + " " + attempt + " " + target);

@@ -104,6 +104,7 @@ final class Sweep {
     private final Claim claim;
     private final SweepTally tally = new SweepTally();
     private final UploadTrash places;
+    private final ReturnNotices returns;
     private final List<Erasure> erasures = new ArrayList<>();
     private final SweepTime now;
     private final Instant began;
@@ -120,6 +121,7 @@ final class Sweep {
         this.kind = kind;
         this.claim = claim;
         this.places = new UploadTrash(settings.cluster(), path, tally::fail);
+        this.returns = new ReturnNotices(settings, tally::fail, now);
         this.now = now;
         this.began = clock.now();
         this.isTrusted = kind == Kind.CONFIRMED || settings.trustsKeys();
@@ -145,6 +147,7 @@ final class Sweep {
                 claim.hasAnswered();
             }
             if (kind.looksAtFiles()) {
+                returns.load();
                 countFiles(keys, seen);
                 Optional<String> doubt = obstacle.or(() -> isTrusted ? Optional.empty() : doubtAbout(keys));
                 doubt.ifPresent(tally::stopBecause);
@@ -154,6 +157,9 @@ final class Sweep {
                 if (doubt.isEmpty() && kind.isWholeSweep()) {
                     trashUnused(keys, seen);
                     emptyTrash(keys);
+                }
+                if (kind != Kind.DRY_RUN) {
+                    returns.cleanUp(claim);
                 }
             }
             if (kind.isWholeSweep()) {
@@ -193,7 +199,7 @@ final class Sweep {
                 orders.stream().filter(order -> !order.isInert()).toList();
         for (ErasureOrder order : orders) {
             if (kind.isWholeSweep() || !order.isInert() || active.stream().anyMatch(order::overlaps)) {
-                erasures.add(new Erasure(settings, order, creations, tally, claim, now, kind == Kind.DRY_RUN));
+                erasures.add(new Erasure(settings, order, creations, returns, tally, claim, now, kind == Kind.DRY_RUN));
                 claim.keep(false);
             }
         }
@@ -275,7 +281,7 @@ final class Sweep {
                 places.markSuperseded(
                         named.stream().filter(entry -> !needed.contains(entry)).toList());
             }
-            List<FileInfo> restored = kind == Kind.DRY_RUN ? needed : places.restore(needed, now);
+            List<FileInfo> restored = kind == Kind.DRY_RUN ? needed : returns.bringBack(needed, orders);
             for (FileInfo entry : restored) {
                 tally.add(Count.RESTORED, entry.key());
                 tally.addToTrash(-1, entry.sizeBytes());
@@ -285,31 +291,8 @@ final class Sweep {
                 }
                 expired -= isExpired(entry) ? 1 : 0;
             }
-            if (kind != Kind.DRY_RUN && !restored.isEmpty()) {
-                endReturns(restored, orders);
-            }
         });
         var unused = write(asked::storeMarked);
-    }
-
-    /**
-     * An erasure may have committed since the keys were read, or have had no pass yet. It would take a file that has just returned for a
-     * later upload, so it is ordered again. Until then, and while an order may still commit, the entry stays and tells the two apart.
-     */
-    private void endReturns(List<FileInfo> restored, List<ErasureOrder> beforeReading) throws KeplerException {
-        List<ErasureOrder> later = new ArrayList<>(ErasureOrder.all(settings));
-        later.removeIf(order -> order.isNarrowed() && beforeReading.stream().anyMatch(order::isSameCommit));
-        List<FileInfo> ended = new ArrayList<>(restored);
-        for (FileInfo entry : restored) {
-            for (ErasureOrder order : later) {
-                if (order.names(entry.key()) && order.isCommitted()) {
-                    order.repeatFor(settings, entry.key(), clock.now());
-                } else if (order.names(entry.key())) {
-                    ended.remove(entry);
-                }
-            }
-        }
-        var unused = places.erase(ended);
     }
 
     private void countFiles(KeysInUse keys, KeysInUse seen) throws KeplerException, InterruptedException {

@@ -26,6 +26,7 @@ import io.keplerfs.inner.Trait;
 import io.keplerfs.inner.TrashEntry;
 import io.keplerfs.inner.UploadPath;
 import io.keplerfs.restore.StateDate;
+import io.keplerfs.values.VersionId;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
@@ -38,8 +39,8 @@ import java.util.function.Function;
 import java.util.function.Predicate;
 
 /**
- * Moves batches of files between a bucket and its trash, which is a bucket of its own with the same keys. Each method returns the files
- * for which it has succeeded, and silently skips those that somebody else has changed.
+ * Moves batches of files between a bucket and its trash, which is a bucket of its own with the same keys. Its methods tell
+ * for which files they have succeeded, and silently skip those that somebody else has changed.
  *
  * <p>Any number of sweeps may do this at once, and stop after any step, because three rules keep a version in one of the two places:
  *
@@ -63,6 +64,7 @@ final class UploadTrash {
 
     private static final String RESERVATION = "reserved-by-sweep";
 
+    static final String BROUGHT_BACK = "brought back";
     private static final String MOVED = "moved to the trash";
 
     /** The first file nearly always answers whether there is one. */
@@ -268,27 +270,24 @@ final class UploadTrash {
         }
     }
 
-    /** Brings entries back under their keys, and replaces no file. The caller ends each return by {@linkplain #erase erasing} its entry. */
-    List<FileInfo> restore(List<FileInfo> entries, SweepTime began) throws KeplerException {
-        long millis = began.clusterMillis().orElse(began.date().toEpochMilli());
+    /** Copies entries back under their keys, and replaces no file. Only {@link ReturnNotices} may call it, which also erases the entries. */
+    List<CopyResult> restore(List<FileInfo> entries, SweepTime began) throws KeplerException {
         List<Copy> copies = entries.stream()
                 .map(entry -> new Copy(
-                        Piece.of(entry),
-                        entry.key(),
-                        optionsOfReturn(entry).withVersion(StateDate.idOfCopy(entry.version(), millis, 0))))
+                        Piece.of(entry), entry.key(), optionsOfReturn(entry).withVersion(idOfReturn(entry, began))))
                 .toList();
-        List<Optional<KeplerException>> outcomes = new ArrayList<>();
+        List<CopyResult> results = new ArrayList<>();
         for (CopyResult result : copy(files, copies)) {
-            outcomes.add(withoutForbiddenGrants(result).failure());
+            results.add(withoutForbiddenGrants(result));
         }
-        return succeeded(entries, outcomes, "brought back");
+        var unused =
+                succeeded(entries, results.stream().map(CopyResult::failure).toList(), BROUGHT_BACK);
+        return results;
     }
 
-    /** Whether this file has come back from an entry that is still in the trash. */
-    boolean isReturning(FileInfo file) throws KeplerException {
-        return trash.find(file.key())
-                .filter(entry -> StateDate.isCopyOf(file.version(), entry.version()))
-                .isPresent();
+    static VersionId idOfReturn(FileInfo entry, SweepTime began) {
+        return StateDate.idOfCopy(
+                entry.version(), began.clusterMillis().orElse(began.date().toEpochMilli()), 0);
     }
 
     /** A plain copy inherits everything, except grants that have no effect in the trash. */

@@ -719,18 +719,57 @@ class SweepStoriesTest {
         assertThat(in(trash)).isEmpty();
     }
 
-    @Test
-    void aFileThatReturnsJustBeforeItsEntryIsErasedGoesToo() {
+    /** Leaves "4/photo" in the trash, with a row, and so old that an erasure deletes it at once. */
+    private void anOldEntryGetsARow() {
         abandon("4/photo");
         oldRows();
-        name("other");
         world.pass(AFTER.plusSeconds(1));
-        FileInfo entry = call(() -> trash.find("documents/4/photo")).orElseThrow();
-        before.put("deleteBatchAsync", () -> {
+        name("other", "4/photo");
+    }
+
+    /** The sweep stalls until its claim has ended. Its node then reads the entry, and the result commits the copy. The instance is dead. */
+    private SimThreads.Work<FileInfo> stallReturn() {
+        CompletableFuture<Copy> sent = new CompletableFuture<>();
+        instead.put("copyBatchAsync", (target, method, arguments) -> {
+            sent.complete((Copy) ((List<?>) arguments[0]).get(0));
+            world.threads.await(new CompletableFuture<>());
+            throw new AssertionError("the instance is dead");
+        });
+        world.threads.start(world.outside(), newSweeper(PATH)::sweep);
+        world.pass(ofSeconds(61));
+        Copy copy = sent.getNow(null);
+        byte[] content = call(() -> trash.get(copy.key()));
+        return () -> files.put(copy.key(), content, copy.options());
+    }
+
+    private void assertThatTheErasureEndsWithoutThePhoto() {
+        for (int pass = 0; pass < 3; pass++) {
+            if (secondPass().openErasures() == 0) {
+                assertThat(in(files)).as("files after the erasure").containsExactly("other");
+                assertThat(in(trash)).isEmpty();
+                assertThat(call(() -> trash.stream("")
+                                .map(file -> file.key() + file.notes().pairs())
+                                .toList()))
+                        .noneMatch(file -> file.contains("photo"));
+                return;
+            }
+        }
+        throw new AssertionError("the erasure stays open");
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void aFileThatReturnsJustBeforeItsEntryIsErasedGoesToo(boolean erasureStopsThere) {
+        anOldEntryGetsARow();
+        SimThreads.Work<FileInfo> commit = stallReturn();
+        name("other");
+        instead.put("deleteBatchAsync", (target, method, arguments) -> {
             world.threads.sleep(ofSeconds(1));
-            VersionId id = StateDate.idOfCopy(entry.version(), world.outside().wallMillis(), 0);
-            return files.join(
-                    entry.key(), List.of(Piece.of(entry)), PutOptions.ifAbsent().withVersion(id));
+            commit.run();
+            CompletableFuture<?> answer = world.threads.ended((CompletableFuture<?>) method.invoke(target, arguments));
+            return erasureStopsThere
+                    ? CompletableFuture.failedFuture(new UnavailableException("the instance stops"))
+                    : answer;
         });
 
         call(() -> sweeper.erase("documents/4/"));
@@ -739,6 +778,40 @@ class SweepStoriesTest {
         secondPass();
         assertThat(secondPass().openErasures()).isZero();
         assertThat(in(files)).containsExactly("other");
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void anErasureOutlastsTheReturnOfADeadSweep(boolean arrives) {
+        anOldEntryGetsARow();
+        SimThreads.Work<FileInfo> commit = stallReturn();
+        name("other");
+
+        assertThat(call(() -> sweeper.erase("documents/4/")).openErasures())
+                .as("open erasures while the file may still return")
+                .isOne();
+        assertThat(in(trash)).isEmpty();
+        world.pass(ofSeconds(10));
+        assertThat(call(sweeper::carryOutErasures).openErasures()).isOne();
+        if (arrives) {
+            call(commit);
+        }
+
+        assertThatTheErasureEndsWithoutThePhoto();
+    }
+
+    @Test
+    void aLaterUploadStaysBesideTheReturnOfADeadSweep() {
+        anOldEntryGetsARow();
+        stallReturn();
+        name("other");
+        call(() -> sweeper.erase("documents/4/"));
+        world.pass(ofSeconds(1));
+        store("4/photo");
+
+        assertThat(secondPass().openErasures()).isZero();
+
+        assertThat(in(files)).containsExactly("4/photo", "other");
     }
 
     private void assertThatNoFormerFileReturns() {

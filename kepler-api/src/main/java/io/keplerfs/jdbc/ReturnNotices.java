@@ -1,0 +1,209 @@
+package io.keplerfs.jdbc;
+
+import io.keplerfs.CopyResult;
+import io.keplerfs.FileInfo;
+import io.keplerfs.IndeterminateException;
+import io.keplerfs.KeplerException;
+import io.keplerfs.NotFoundException;
+import io.keplerfs.Notes;
+import io.keplerfs.PreconditionFailedException;
+import io.keplerfs.PutOptions;
+import io.keplerfs.Waiting;
+import io.keplerfs.inner.UploadPath;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+
+/**
+ * Brings files back from the trash so that no erasure misses one. A sweep with older keys may do that at any moment, and die before or
+ * after its copy arrives. So it first stores a <i>notice</i>. That tells an erasure that the new version is no later upload, and keeps the
+ * order open for as long as the copy may still arrive. Used by one sweep, and confined to its thread.
+ *
+ * <p>A notice is the empty file {@code STATE_KEY/return/ID_OF_THE_COPY} in the trash. Its notes have the {@code key}, the version of the
+ * {@code entry}, and the {@code state}:
+ *
+ * <pre>
+ * open     the copy may arrive at any time
+ * closed   a pass has seen that the entry is gone. Only a copy that a node had begun by then may still arrive
+ * arrived  the copy is written
+ * </pre>
+ *
+ * <p>A notice goes when its copy can no longer arrive, and no order needs it. Usually its own sweep deletes it right after the copy.
+ */
+final class ReturnNotices {
+    private static final String FOLDER = "/return/";
+    private static final String KEY = "key";
+    private static final String ENTRY = "entry";
+    private static final String STATE = "state";
+    private static final String OPEN = "open";
+    private static final String CLOSED = "closed";
+    private static final String ARRIVED = "arrived";
+
+    private final SweepSettings settings;
+    private final UploadTrash places;
+    private final UploadTrash.Failures failures;
+    private final SweepTime now;
+
+    /** What {@link #load} has found, by the id of the copy. */
+    private final Map<String, FileInfo> loaded = new LinkedHashMap<>();
+
+    ReturnNotices(SweepSettings settings, UploadTrash.Failures failures, SweepTime now) {
+        this.settings = settings;
+        this.places = new UploadTrash(settings.cluster(), settings.path(), failures);
+        this.failures = failures;
+        this.now = now;
+    }
+
+    /**
+     * Returns the entries that have come back.
+     *
+     * @param beforeReading the orders that were listed before the keys were read
+     */
+    List<FileInfo> bringBack(List<FileInfo> entries, List<ErasureOrder> beforeReading) throws KeplerException {
+        Map<FileInfo, FileInfo> notices = announce(entries);
+        List<FileInfo> announced = List.copyOf(notices.keySet());
+        List<CopyResult> results = places.restore(announced, now);
+        List<FileInfo> restored = new ArrayList<>();
+        List<FileInfo> needless = new ArrayList<>();
+        List<ErasureOrder> orders = announced.isEmpty() ? List.of() : withFirstPassAhead(beforeReading);
+        for (int i = 0; i < announced.size(); i++) {
+            FileInfo entry = announced.get(i);
+            FileInfo notice = Objects.requireNonNull(notices.get(entry));
+            Optional<KeplerException> failure = results.get(i).failure();
+            if (failure.isEmpty()) {
+                restored.add(entry);
+            }
+            if (failure.isEmpty() && isNamed(notice, orders)) {
+                become(notice, ARRIVED);
+            } else if (!(failure.orElse(null) instanceof IndeterminateException)) {
+                needless.add(notice);
+            }
+        }
+        var unused = places.erase(restored);
+        unused = places.erase(needless);
+        return restored;
+    }
+
+    /** Returns the notice of each entry. An entry for which that has failed is missing. */
+    private Map<FileInfo, FileInfo> announce(List<FileInfo> entries) {
+        Map<FileInfo, CompletableFuture<FileInfo>> answers = new LinkedHashMap<>();
+        for (FileInfo entry : entries) {
+            Notes notes = Notes.NONE
+                    .with("prefix", settings.path().prefix())
+                    .with(KEY, entry.key())
+                    .with(ENTRY, entry.etag())
+                    .with(STATE, OPEN);
+            String name = settings.path().stateKey() + FOLDER + UploadTrash.idOfReturn(entry, now);
+            answers.put(
+                    entry,
+                    places.trash.putAsync(
+                            name, new byte[0], PutOptions.defaults().withNotes(notes)));
+        }
+        Map<FileInfo, FileInfo> notices = new LinkedHashMap<>();
+        answers.forEach((entry, answer) -> {
+            try {
+                notices.put(entry, Waiting.forResult(answer));
+            } catch (KeplerException failure) {
+                failures.add(UploadTrash.BROUGHT_BACK, entry.key(), failure);
+            }
+        });
+        return notices;
+    }
+
+    /** Leaves out the orders that had committed before the reading, and have had a pass. For those, a later row has brought the file back. */
+    private List<ErasureOrder> withFirstPassAhead(List<ErasureOrder> beforeReading) throws KeplerException {
+        List<ErasureOrder> orders = new ArrayList<>(ErasureOrder.all(settings));
+        orders.removeIf(order -> order.isNarrowed() && beforeReading.stream().anyMatch(order::isSameCommit));
+        return orders;
+    }
+
+    /** Call it before an erasure lists any files. */
+    void load() throws KeplerException {
+        list().forEach(notice -> loaded.put(idOfCopy(notice), notice));
+    }
+
+    /** Whether this version has come back from the trash, with keys that may be older than an open order. */
+    boolean hasReturned(FileInfo file) {
+        return loaded.containsKey(file.etag());
+    }
+
+    /**
+     * Returns the keys whose files a listing since {@link #load} may have missed. An erasure asks after it has deleted its entries, because no
+     * further return can begin then.
+     */
+    List<String> keysUnderWay() throws KeplerException {
+        return list().stream()
+                .filter(notice -> Optional.ofNullable(loaded.get(idOfCopy(notice)))
+                        .filter(this::hasEnded)
+                        .isEmpty())
+                .map(notice -> note(notice, KEY))
+                .toList();
+    }
+
+    /** A copy is a write, so it takes no longer than an upload may wait for its row. A small one ends within its timeout. */
+    private boolean hasEnded(FileInfo notice) {
+        Duration longestCopy = settings.after().compareTo(SweepState.MINUTE) > 0 ? settings.after() : SweepState.MINUTE;
+        return note(notice, STATE).equals(ARRIVED)
+                || (note(notice, STATE).equals(CLOSED) && now.isOlder(notice, longestCopy));
+    }
+
+    /** Closes the loaded notices whose entry has gone, and deletes those that nothing needs any more. */
+    void cleanUp(Sweep.Claim claim) throws KeplerException {
+        List<FileInfo> ended = new ArrayList<>();
+        for (FileInfo notice : loaded.values()) {
+            claim.keep(false);
+            if (hasEnded(notice)) {
+                ended.add(notice);
+            } else if (note(notice, STATE).equals(OPEN) && !hasEntry(notice)) {
+                become(notice, CLOSED);
+            }
+        }
+        if (!ended.isEmpty()) {
+            List<ErasureOrder> orders = ErasureOrder.all(settings);
+            ended.removeIf(notice -> isNamed(notice, orders));
+            var unused = places.erase(ended);
+        }
+    }
+
+    private boolean hasEntry(FileInfo notice) throws KeplerException {
+        return places.trash
+                .find(note(notice, KEY))
+                .filter(entry -> entry.etag().equals(note(notice, ENTRY)))
+                .isPresent();
+    }
+
+    private static boolean isNamed(FileInfo notice, List<ErasureOrder> orders) {
+        return orders.stream().anyMatch(order -> !order.isInert() && order.names(note(notice, KEY)));
+    }
+
+    private void become(FileInfo notice, String state) throws KeplerException {
+        try {
+            var unused = places.trash.put(
+                    notice.key(),
+                    new byte[0],
+                    PutOptions.ifMatch(notice.etag()).withNotes(notice.notes().with(STATE, state)));
+        } catch (PreconditionFailedException | NotFoundException changed) {
+            // Another sweep has got further with it.
+        }
+    }
+
+    /** Includes the notices from before the path was widened or narrowed. */
+    private List<FileInfo> list() throws KeplerException {
+        return StoredKeys.list(places.trash, UploadPath.STATES).stream()
+                .filter(file -> file.key().contains(FOLDER) && settings.path().covers(note(file, KEY)))
+                .toList();
+    }
+
+    private static String idOfCopy(FileInfo notice) {
+        return notice.key().substring(notice.key().lastIndexOf('/') + 1);
+    }
+
+    private static String note(FileInfo notice, String name) {
+        return notice.notes().pairs().getOrDefault(name, "");
+    }
+}
