@@ -17,7 +17,8 @@ import java.util.TreeSet;
 
 /**
  * Knows which files an erasure may take, and which it must take. It may take those of its folder that were stored before its commit was
- * noted. It must take those whose rows went with that commit, before its order disappears.
+ * noted. It must take those whose rows went with that commit, before its order disappears. That includes a file which an outbox completes
+ * after the commit, and one which a sweep with older keys brings back.
  */
 final class ErasureLaws {
     private static final String ORDERS = UploadPath.parse(UploadsWorkload.PATH).stateKey() + "/erase/";
@@ -26,7 +27,7 @@ final class ErasureLaws {
     private final Set<String> erasable = new TreeSet<>();
     private final Set<String> withErasableVersion = new TreeSet<>();
     private final Set<String> due = new TreeSet<>();
-    private final Set<String> returned = new TreeSet<>();
+    private final Set<String> shared = new TreeSet<>();
 
     /** An upload begins, perhaps under a key that had a file before. */
     void isStoring(String key) {
@@ -48,18 +49,18 @@ final class ErasureLaws {
 
     /** The rows of these keys go now. */
     void loseTheirRows(Collection<String> keys) {
-        returned.removeAll(keys);
+        shared.removeAll(keys);
     }
 
     void isNoted(Collection<String> keysOfDeletedRows) {
         keysOfDeletedRows.stream()
-                .filter(key -> erasable.contains(key) && !returned.contains(key))
+                .filter(key -> erasable.contains(key) && !shared.contains(key))
                 .forEach(due::add);
     }
 
-    /** A pass with older keys has brought the file back. The order that it repeats can end after the first one. */
-    void hasReturned(String key) {
-        returned.add(key);
+    /** A second transaction has given the file a row, so its erasure spares it. */
+    void getsAnotherRow(String key) {
+        shared.add(key);
         due.remove(key);
     }
 

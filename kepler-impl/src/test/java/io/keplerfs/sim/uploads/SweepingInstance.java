@@ -181,10 +181,6 @@ final class SweepingInstance {
         }
         try {
             CompletableFuture<?> answer = sendWithFaults(target, method, arguments);
-            if (method.getName().equals("copyBatchAsync")
-                    && ((Bucket) target).name().equals(UploadsWorkload.BUCKET)) {
-                ((List<?>) arguments[0]).forEach(copy -> workload.hasReturned(((Copy) copy).key()));
-            }
             isDisturbed |= answer.handle((result, failure) ->
                             failure != null && !(Waiting.unwrap(failure) instanceof NotFoundException))
                     .join();
@@ -203,7 +199,11 @@ final class SweepingInstance {
             world.threads.sleep(world.upTo(workload.longestStallMillis));
         }
         if (movesFiles && workload.hasFaults()) {
-            workload.beforeBatch((List<?>) arguments[0]);
+            List<?> batch = (List<?>) arguments[0];
+            workload.beforeBatch(batch);
+            if (batch.get(0) instanceof Copy copy && workload.delaysReturn(copy)) {
+                return CompletableFuture.failedFuture(new IndeterminateException("the node is slow", VersionId.NONE));
+            }
         }
         if (strikes(rate) || !node.isServing() || node.lives() != lives || !workload.isSweeping()) {
             throw new Killed();

@@ -29,6 +29,7 @@ import java.util.stream.Collectors;
  *       does not count, because {@code keep} counts from the move (docs/java/uploads.md#what-a-sweep-does).
  *   <li>No sweep touches a file outside its path, a held one, or one whose row has never changed.
  *   <li>A delete leaves no copy in the trash, also if it races with a move.
+ *   <li>A file in the trash never comes back once a later file has had its key.
  *   <li>An erasure takes no file whose row exists or comes within {@code after}. {@link ErasureLaws} says which others it takes.
  *   <li>No variant outlives the erasure of its original, and in the end each is of the current version of its original.
  *   <li>In the end each row has its file, with content, type and metadata. Every other file is gone, at the latest after a confirmation.
@@ -60,6 +61,7 @@ final class UploadLaws {
     private final long keepNanos;
     private final Map<String, Upload> uploads = new TreeMap<>();
     private final Set<String> withoutCopy = new TreeSet<>();
+    private final Set<String> withoutFile = new TreeSet<>();
     private final Map<String, String> untouchable = new TreeMap<>();
 
     /** @param keepNanos 0 if wrong clocks can make the trash expire at once */
@@ -109,6 +111,11 @@ final class UploadLaws {
         withoutCopy.add(key);
     }
 
+    /** The application has written this key again and removed that file, and writes it no more. */
+    void hasNoFile(String key) {
+        withoutFile.add(key);
+    }
+
     /** No file of the application is empty, and a reservation in the trash is. */
     static boolean hasContent(FileInfo file) {
         return file.sizeBytes() > 0;
@@ -129,7 +136,10 @@ final class UploadLaws {
         long began = now();
         Set<String> named = database.keys();
         Map<String, String> staying = new TreeMap<>(untouchable);
+        Set<String> reused = new TreeSet<>(withoutFile);
         Map<String, FileInfo> live = list(cluster.bucket(UploadsWorkload.BUCKET));
+        reused.retainAll(live.keySet());
+        require(reused.isEmpty(), "the former file has come back for " + reused);
         Set<String> deleted = new TreeSet<>(withoutCopy);
         Map<String, FileInfo> trash = new TreeMap<>(list(cluster.bucket(TRASH)));
         trash.values().removeIf(entry -> !hasContent(entry));

@@ -6,14 +6,17 @@ import com.google.common.reflect.Reflection;
 import io.keplerfs.Bucket;
 import io.keplerfs.BucketSettings;
 import io.keplerfs.Copy;
+import io.keplerfs.DeleteOptions;
 import io.keplerfs.Deletion;
 import io.keplerfs.FileInfo;
 import io.keplerfs.Hold;
 import io.keplerfs.KeplerCluster;
 import io.keplerfs.KeplerException;
 import io.keplerfs.Notes;
+import io.keplerfs.PartUpload;
 import io.keplerfs.PutOptions;
 import io.keplerfs.UnavailableException;
+import io.keplerfs.inner.OutboxNote;
 import io.keplerfs.inner.SweptPath;
 import io.keplerfs.inner.UploadPath;
 import io.keplerfs.jdbc.VirtualSweeper;
@@ -29,6 +32,7 @@ import io.keplerfs.sim.workloads.BlockingClient;
 import io.keplerfs.sim.workloads.BlockingClient.Call;
 import io.keplerfs.spring.EmptyTransactions;
 import io.keplerfs.spring.KeplerTemplate;
+import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
 import java.lang.reflect.InvocationTargetException;
@@ -50,7 +54,7 @@ import org.springframework.transaction.support.TransactionTemplate;
 
 /**
  * Plays an application whose rows name files, while two instances sweep. It draws uploads, replacements, lost updates, cascades,
- * rollbacks, commits that Spring does not see, crashes, restores of the database, a second table, variants, erasures, wrong queries, and releases with other
+ * rollbacks, commits that Spring does not see, crashes, restores of the database, a second table, variants, erasures, reused keys, late relays, wrong queries, and releases with other
  * queries that come and are rolled back. {@link UploadLaws} and {@link LedgerLaws} judge the files.
  */
 public final class UploadsWorkload implements Workload {
@@ -74,6 +78,10 @@ public final class UploadsWorkload implements Workload {
     private final BooleanSupplier isOneCluster;
     private final BooleanSupplier isExcused;
     private final boolean hasTrueClocks;
+
+    /** Nodes of earlier releases, which a plan may have, note neither a reused key nor the put of an outbox. */
+    private final boolean hasOnlyThisRelease;
+
     private final UploadLaws laws;
     private final List<SweepingInstance> sweepers = new ArrayList<>();
     private final List<CompletableFuture<?>> open = new ArrayList<>();
@@ -100,6 +108,7 @@ public final class UploadsWorkload implements Workload {
                 drawSettings(world),
                 () -> true,
                 () -> false,
+                true,
                 true);
     }
 
@@ -114,7 +123,8 @@ public final class UploadsWorkload implements Workload {
                         : BucketSettings.DEFAULTS,
                 run.invariants::isOneCluster,
                 () -> run.losses.any() || run.plan.clusters.size() > 1,
-                !run.plan.has(Fault.CLOCK_JUMP));
+                !run.plan.has(Fault.CLOCK_JUMP),
+                !run.plan.has(Feature.OLD_RELEASE));
     }
 
     private UploadsWorkload(
@@ -124,7 +134,9 @@ public final class UploadsWorkload implements Workload {
             BucketSettings settings,
             BooleanSupplier isOneCluster,
             BooleanSupplier isExcused,
-            boolean hasTrueClocks) {
+            boolean hasTrueClocks,
+            boolean hasOnlyThisRelease) {
+        this.hasOnlyThisRelease = hasOnlyThisRelease;
         this.world = world;
         this.after = after;
         this.keep = keep;
@@ -224,7 +236,9 @@ public final class UploadsWorkload implements Workload {
             case 10 -> open.add(attempt(cluster -> addInvoice(cluster, "documents/")));
             case 11 ->
                 open.add(attempt(world.oneIn(2) ? cluster -> addInvoice(cluster, "documents/") : this::deleteInvoice));
-            case 19, 20, 21, 22 -> open.add(attempt(cluster -> uploadForOwner(cluster, folderOf(id))));
+            case 12 -> open.add(attempt(this::reuseKey));
+            case 19 -> open.add(attempt(this::addRowForTrashedFile));
+            case 20, 21, 22 -> open.add(attempt(cluster -> uploadForOwner(cluster, folderOf(id))));
             case 23, 24 -> open.add(attempt(cluster -> addInvoice(cluster, folderOf(id))));
             case 25, 26 -> deleteRowOfOwner();
             case 27, 28, 29, 30 -> {
@@ -289,6 +303,28 @@ public final class UploadsWorkload implements Workload {
                     () -> database.rows.put(id, List.copyOf(row)));
             kepler.deleteAfterCommit(cluster.bucket(BUCKET), old);
         }));
+        return true;
+    }
+
+    /** Writes a key whose file is in the trash, removes the new file by its version, and lets a row name the key. */
+    private boolean reuseKey(KeplerCluster cluster) throws KeplerException {
+        Optional<String> former = UploadLaws.list(cluster.bucket(UploadLaws.TRASH), "documents/").keySet().stream()
+                .filter(key -> key.matches("documents/\\d+") && !writtenAgain.contains(key))
+                .filter(key -> !database.keys().contains(key))
+                .findFirst();
+        if (former.isEmpty() || !hasOnlyThisRelease) {
+            return false;
+        }
+        String key = former.get();
+        writtenAgain.add(key);
+        ledgers.isWrittenAgain(key);
+        laws.isDeleted(key);
+        FileInfo later = put(cluster, key, PutOptions.defaults());
+        Bucket files = cluster.bucket(BUCKET);
+        if (files.delete(key, DeleteOptions.ifMatch(later.etag()))) {
+            laws.hasNoFile(key);
+            change("row of a reused key", () -> database.rows.put(world.random.nextInt(ROWS), List.of(key)));
+        }
         return true;
     }
 
@@ -366,6 +402,24 @@ public final class UploadsWorkload implements Workload {
         return true;
     }
 
+    /** Gives a new owner a file, and its row only when that file has been in the trash for {@code after}. */
+    private boolean addRowForTrashedFile(KeplerCluster cluster) throws KeplerException {
+        String key = "documents/guest-" + numbers++ + "/photo";
+        laws.erasures.isStoring(key);
+        put(cluster, key, PutOptions.defaults());
+        deleteAfterCommit(cluster, key);
+        boolean wasInTrash = false;
+        while (hasFaults && !wasInTrash) {
+            wasInTrash = cluster.bucket(UploadLaws.TRASH).exists(key);
+            world.threads.sleep(after);
+        }
+        if (hasFaults) {
+            change("row of a file in the trash", () -> database.owned.add(key));
+            world.anyOf(sweepers).miss(key);
+        }
+        return true;
+    }
+
     private void deleteRowOfOwner() {
         if (!database.owned.isEmpty()) {
             deleteRowsOfOwner("delete of an owner's row", List.of(world.anyOf(List.copyOf(database.owned))));
@@ -382,9 +436,12 @@ public final class UploadsWorkload implements Workload {
     /**
      * The transaction may keep rows that the query of its release returns. It may roll back, and the instance may die just before or after the commit.
      */
-    private boolean erase(KeplerCluster cluster, String folder) {
+    private boolean erase(KeplerCluster cluster, String folder) throws KeplerException {
         Request request = new Request(cluster);
         erasingReleases.computeIfAbsent(folder, first -> new TreeSet<>()).add(request.ofInstance);
+        Optional<String> ofOutbox = hasOnlyThisRelease && world.oneIn(2)
+                ? Optional.of(handToOutbox(cluster, folder, request.end))
+                : Optional.empty();
         world.threads.sleep(world.upTo(500));
         request.run(kepler -> new TransactionTemplate(new EmptyTransactions()).executeWithoutResult(status -> {
             long began = laws.now();
@@ -406,7 +463,7 @@ public final class UploadsWorkload implements Workload {
                     .filter(key -> database.owned.contains(key) && world.oneIn(4))
                     .forEach(this::share);
             deleteRowsOfOwner(request.hasDied ? "erasure and crash" : "erasure", keys);
-            request.erasedKeys = keys;
+            request.erasedKeys = Stream.concat(keys.stream(), ofOutbox.stream()).toList();
             if (!request.hasDied) {
                 laws.erasures.isCommitted(folder);
             }
@@ -414,6 +471,48 @@ public final class UploadsWorkload implements Workload {
                 release = Release.FIRST;
                 world.note("rollback of the release after an erasure", release);
             }
+        }));
+        return true;
+    }
+
+    /** Stores content as an outbox does, and returns its key. No query sees its row, and the relay waits until the erasure has committed. */
+    private String handToOutbox(KeplerCluster cluster, String folder, CompletableFuture<?> erasure)
+            throws KeplerException {
+        String key = folder + "outbox-" + numbers++;
+        laws.erasures.isStoring(key);
+        PutOptions marked = PutOptions.defaults().withoutExpiry().withNotes(Notes.NONE.with(OutboxNote.NAME, "table"));
+        PartUpload upload = cluster.bucket(BUCKET).beginParts(key, marked);
+        try {
+            upload.put(1, key.getBytes(UTF_8));
+        } catch (IOException failure) {
+            throw new UnavailableException("the put has failed", failure);
+        }
+        open.add(attempt(relay -> {
+            world.threads.await(erasure);
+            world.threads.sleep(world.upTo(world.oneIn(2) ? 2 * after.toMillis() : 500));
+            return relay.bucket(BUCKET).partUploads().get(key, upload.id()).complete(PutOptions.defaults());
+        }));
+        return key;
+    }
+
+    /** Lets a node read the entry of a return now, and commit the copy just before its timeout. The owner demands an erasure meanwhile. */
+    boolean delaysReturn(Copy copy) {
+        String key = copy.key();
+        if (!copy.source().bucket().equals(UploadLaws.TRASH) || !database.owned.contains(key) || world.oneIn(4)) {
+            return false;
+        }
+        world.note("slow return", key);
+        open.add(attempt(cluster -> erase(cluster, key.substring(0, key.lastIndexOf('/') + 1))));
+        open.add(attempt(cluster -> {
+            long began = laws.now();
+            byte[] content = cluster.bucket(UploadLaws.TRASH).get(key);
+            long uploads = laws.erasures.uploadsOf(key);
+            world.threads.sleep(PutOptions.DEFAULT_TIMEOUT.minusSeconds(5));
+            Duration left = PutOptions.DEFAULT_TIMEOUT.minusNanos(laws.now() - began);
+            PutOptions options = copy.options().withContentType(UploadLaws.TYPE).withMetadata("of", key);
+            return left.toSeconds() > 0
+                    && laws.erasures.uploadsOf(key) == uploads
+                    && cluster.bucket(BUCKET).put(key, content, options.withTimeout(left)) != null;
         }));
         return true;
     }
@@ -428,15 +527,11 @@ public final class UploadsWorkload implements Workload {
         world.loop.after(world.upTo(after.toMillis() * 3 / 4), () -> {
             if (laws.erasures.uploadsOf(key) == uploads) {
                 formerKeysOfOwners.removeIf(key::equals);
-                laws.erasures.hasReturned(key);
+                laws.erasures.getsAnotherRow(key);
                 laws.isSafeSince(key, began);
                 change("second row of a shared file", () -> database.owned.add(key));
             }
         });
-    }
-
-    void hasReturned(String key) {
-        laws.erasures.hasReturned(key);
     }
 
     /** Calls the real template in one of the instances. */
@@ -446,6 +541,7 @@ public final class UploadsWorkload implements Workload {
         private final Release ofInstance = instance.release();
         private final List<String> givenUp = new ArrayList<>();
         private boolean hasFailed;
+        final CompletableFuture<Boolean> end = new CompletableFuture<>();
         boolean hasDied;
         List<String> erasedKeys = List.of();
 
@@ -467,6 +563,8 @@ public final class UploadsWorkload implements Workload {
                 ledgers.hasLearned(ofInstance, hasFailed ? List.of() : givenUp, began);
             } catch (UncheckedIOException failure) {
                 world.count("failed request");
+            } finally {
+                end.complete(true);
             }
         }
 
