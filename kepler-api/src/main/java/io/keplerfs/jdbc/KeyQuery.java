@@ -10,6 +10,7 @@ import java.sql.Types;
 import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.function.Consumer;
 import java.util.regex.Pattern;
 import javax.sql.DataSource;
@@ -51,6 +52,7 @@ final class KeyQuery implements KeysInUse.Source {
     /** Where the first connection looked for tables. An application with a schema for each tenant leaves others in the pool. */
     private volatile @Nullable String schema;
 
+    private volatile Optional<String> databaseName = Optional.empty();
     private volatile Duration lastWait = Duration.ZERO;
 
     KeyQuery(DataSource database, String sql) {
@@ -137,6 +139,11 @@ final class KeyQuery implements KeysInUse.Source {
         return lastWait;
     }
 
+    /** The {@linkplain QuerySession#databaseName name} of the database that has last answered. Does no I/O. */
+    Optional<String> databaseName() {
+        return databaseName;
+    }
+
     private Connection connect() throws SQLException {
         long began = System.nanoTime();
         try {
@@ -161,6 +168,12 @@ final class KeyQuery implements KeysInUse.Source {
                 work.run(session);
             } catch (SQLException failed) {
                 throw session.withAdvice(failed);
+            }
+            try {
+                databaseName = session.databaseName();
+            } catch (SQLException untold) {
+                // The keys are complete. Servers that only speak the protocol of PostgreSQL must still be able to
+                // sweep.
             }
         }
     }

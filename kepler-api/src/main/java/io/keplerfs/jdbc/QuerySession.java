@@ -10,6 +10,7 @@ import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
 
 /**
@@ -216,6 +217,27 @@ final class QuerySession implements AutoCloseable {
             return Objects.toString(usesCatalogs() ? connection.getCatalog() : connection.getSchema(), "");
         } catch (SQLFeatureNotSupportedException | UnsupportedOperationException | AbstractMethodError unsupported) {
             return "";
+        }
+    }
+
+    /**
+     * Names the database by what a failover, another address and another user leave as it is. Copies can have the same name. Empty if the
+     * driver tells none. Call it last, because a failed statement ends the transaction of PostgreSQL.
+     */
+    Optional<String> databaseName() throws SQLException {
+        if (!isPostgres()) {
+            return Optional.ofNullable(usesCatalogs() || !isMySql() ? connection.getCatalog() : connection.getSchema())
+                    .filter(name -> !name.isEmpty());
+        }
+        String name = value("SELECT concat_ws('.', current_database(), current_schema())");
+        try {
+            // initdb draws this number, and standbys and physical backups keep it.
+            return Optional.of(name + " on the server " + value("SELECT system_identifier FROM pg_control_system()"));
+        } catch (SQLException refused) {
+            if (!SqlErrors.isBadStatement(refused)) {
+                throw refused;
+            }
+            return Optional.of(name);
         }
     }
 

@@ -149,7 +149,9 @@ final class Sweep {
             if (kind.looksAtFiles()) {
                 returns.load();
                 countFiles(keys, seen);
-                Optional<String> doubt = obstacle.or(() -> isTrusted ? Optional.empty() : doubtAbout(keys));
+                Optional<String> otherDatabase = new PathDatabases(settings).obstacle(now.date(), kind == Kind.DRY_RUN);
+                Optional<String> doubt =
+                        obstacle.or(() -> otherDatabase).or(() -> isTrusted ? Optional.empty() : doubtAbout(keys));
                 doubt.ifPresent(tally::stopBecause);
                 if (doubt.isEmpty()) {
                     erasures.forEach(erasure -> erasure.carryOut(keys, erasures));

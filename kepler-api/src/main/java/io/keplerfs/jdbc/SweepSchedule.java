@@ -67,6 +67,7 @@ final class SweepSchedule {
     // Confined to the thread of the steps. The database may have been restored while the application was down.
     private Optional<Instant> sweepWantedSince;
     private boolean hasJustStarted = true;
+    private Optional<Instant> markedAt = Optional.empty();
     private boolean isFileAwaited;
     private List<ErasureOrder> triedOrders = List.of();
     private Optional<Instant> failingSince = Optional.empty();
@@ -191,6 +192,7 @@ final class SweepSchedule {
             noteMissesInTrash();
             storeNotedRows();
             SweepTurns.Seen seen = turns.read();
+            markDatabase();
             List<ErasureOrder> dueOrders = erasures.refresh().stream()
                     .filter(order -> order.isDue(settings.after(), clock.now()))
                     .toList();
@@ -217,6 +219,19 @@ final class SweepSchedule {
             }
             return min(pauseAfter(failure), settings.after());
         }
+    }
+
+    /** The start has just asked the database for its name. */
+    private void markDatabase() {
+        PathDatabases databases = new PathDatabases(settings);
+        if (markedAt.isEmpty()) {
+            databases.mark();
+        } else if (SweepState.isRecent(markedAt.get(), databases.period(), clock.now())) {
+            return;
+        } else {
+            databases.renew();
+        }
+        markedAt = Optional.of(clock.now());
     }
 
     private void noteMissesInTrash() throws KeplerException {

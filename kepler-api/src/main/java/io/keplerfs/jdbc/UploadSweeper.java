@@ -46,6 +46,7 @@ import org.jspecify.annotations.Nullable;
  * <p>The cluster keeps a <i>ledger</i> of the keys that the query has returned, and another text of the query begins an empty one, unless
  * it only adds columns, tables or further queries. A sweep
  * removes nothing if the keys cannot be read, if none is below the path, or if they leave more than half of at least 20 files without a row.
+ * Nor does it while a sweeper with a database of another name works on the same path.
  *
  * <p>The trash of the bucket {@code files} is the bucket {@code kepler-trash.files}, which the first sweep creates. The access key of a
  * remote client needs {@code read}, {@code write} and {@code buckets} for it. See docs/java/uploads.md.

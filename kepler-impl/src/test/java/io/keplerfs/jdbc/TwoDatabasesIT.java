@@ -1,0 +1,122 @@
+package io.keplerfs.jdbc;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import io.keplerfs.Bucket;
+import io.keplerfs.InMemoryNetwork;
+import io.keplerfs.KeplerNode;
+import io.keplerfs.KeplerOptions;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import javax.sql.DataSource;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.springframework.jdbc.core.JdbcTemplate;
+import org.springframework.jdbc.datasource.DriverManagerDataSource;
+
+/** Points the sweepers of two environments at one folder. Only production has a row for the file {@code paid}. */
+@Tag("long")
+class TwoDatabasesIT {
+    private static final String KEYS = "SELECT file_key FROM document";
+    private static final String PAID = "documents/4/paid";
+
+    private final List<DatabaseServer> servers = new ArrayList<>();
+    private KeplerNode node;
+    private Bucket files;
+
+    @BeforeEach
+    void storeFiles() throws Exception {
+        node = KeplerNode.start(
+                KeplerOptions.inMemory("a", InMemoryNetwork.create()).build());
+        files = node.cluster().createBucket("files");
+        files.put("documents/shared", new byte[1]);
+        files.put(PAID, new byte[1]);
+    }
+
+    @AfterEach
+    void stop() throws Exception {
+        node.close();
+        for (DatabaseServer server : servers) {
+            server.stop();
+        }
+    }
+
+    private static DataSource database(String url, String... keys) {
+        DataSource source = new DriverManagerDataSource(url);
+        JdbcTemplate sql = new JdbcTemplate(source);
+        sql.execute("CREATE TABLE document (file_key VARCHAR(255))");
+        sql.update("INSERT INTO document VALUES ('documents/shared')");
+        for (String key : keys) {
+            sql.update("INSERT INTO document VALUES (?)", key);
+        }
+        return source;
+    }
+
+    private static String h2(String name) {
+        return "jdbc:h2:mem:two-databases-" + name + ";DB_CLOSE_DELAY=-1";
+    }
+
+    private String urlOf(DatabaseServer server) {
+        servers.add(server);
+        return server.url();
+    }
+
+    private UploadSweeper sweeper(DataSource database) {
+        return UploadSweeper.of(node.cluster(), "files/documents/", database, KEYS)
+                .withAfter(Duration.ofSeconds(1));
+    }
+
+    /** Returns the problem that staging reports. */
+    private String assertThatNeitherRemovesAnything(DataSource ofProduction, DataSource ofStaging) throws Exception {
+        try (UploadSweeper production = sweeper(ofProduction);
+                UploadSweeper second = sweeper(ofProduction);
+                UploadSweeper staging = sweeper(ofStaging)) {
+            assertThat(production.sweep().problem()).isEmpty();
+            assertThat(second.sweep().problem()).isEmpty();
+            await().atMost(Duration.ofSeconds(30))
+                    .until(() -> staging.dryRun().unusedKeys().contains(PAID));
+
+            SweepReport report = staging.confirm();
+            staging.erase("documents/4/");
+
+            assertThat(files.exists(PAID)).as("the file of production exists").isTrue();
+            assertThat(production.sweep().problem().orElseThrow()).contains("both sweep files/documents/");
+            return report.problem().orElseThrow();
+        }
+    }
+
+    @Test
+    void serversOfPostgresDifferAlthoughTheirDatabasesHaveOneName() throws Exception {
+        DataSource production = database(urlOf(DatabaseServer.postgres()), PAID);
+        DataSource staging = database(urlOf(DatabaseServer.postgres()));
+
+        assertThat(assertThatNeitherRemovesAnything(production, staging)).containsPattern("on the server \\d+");
+    }
+
+    @Test
+    void theRemovalsGoOnWhenTheOtherDatabaseHasGone() throws Exception {
+        DataSource restored = database(h2("restored"));
+        String problem = assertThatNeitherRemovesAnything(database(h2("former"), PAID), restored);
+        assertThat(problem).contains("TWO-DATABASES-FORMER", "TWO-DATABASES-RESTORED");
+
+        try (UploadSweeper alone = sweeper(restored).start()) {
+            await().atMost(Duration.ofSeconds(120)).until(() -> !files.exists(PAID));
+            assertThat(alone.sweep().problem()).isEmpty();
+        }
+    }
+
+    @Test
+    void aReleaseMayAddAQueryOfAnotherDatabase() throws Exception {
+        DataSource shop = database(h2("shop"), PAID);
+        try (UploadSweeper former = sweeper(shop);
+                UploadSweeper next = sweeper(shop).withFurtherQuery(database(h2("archive")), KEYS)) {
+            for (UploadSweeper one : List.of(former, next, former)) {
+                assertThat(one.sweep().problem()).isEmpty();
+            }
+        }
+    }
+}
