@@ -764,8 +764,8 @@ public final class UploadsWorkload implements Workload {
             checkEnd();
         }
         isSweeping = false;
-        for (CompletableFuture<?> call : open) {
-            world.failureOf(call).ifPresent(bug -> world.violation("a call has ended with " + bug));
+        for (int i = 0; i < open.size(); i++) { // A call may still begin further ones.
+            world.failureOf(open.get(i)).ifPresent(bug -> world.violation("a call has ended with " + bug));
         }
         if (!isExcused.getAsBoolean()) {
             insist(laws::look);
