@@ -25,7 +25,7 @@ import java.util.function.Predicate;
 
 /**
  * An order to erase a key or a folder. It is a file below {@code STATE_KEY/erase/} in the trash, with the note {@code target}. The note
- * {@code query} and the {@link KeySources} say which queries may carry it out, and {@code bucket} has the time at which the bucket of the
+ * {@code query}, the {@link KeySources} and the {@link PathDatabases} say which queries may carry it out, and {@code bucket} has the time at which the bucket of the
  * files was created.
  *
  * <pre>
@@ -74,7 +74,7 @@ record ErasureOrder(FileInfo file) {
         TrashBucket.prepare(settings.cluster(), path);
         PutOptions options = PutOptions.ifAbsent()
                 .withNotes(settings.sources()
-                        .addTo(Notes.NONE)
+                        .addTo(new PathDatabases(settings).addTo(Notes.NONE))
                         .with(PREFIX, path.prefix())
                         .with(TARGET, target)
                         .with(QUERY, settings.queryHash())
@@ -147,7 +147,13 @@ record ErasureOrder(FileInfo file) {
     boolean isOfQuery(SweepSettings settings) {
         return settings.path().covers(target())
                 && (note(QUERY).equals(settings.queryHash())
-                        || settings.sources().includes(KeySources.in(file.notes())));
+                        || settings.sources().includes(KeySources.in(file.notes())))
+                && isOfDatabase(settings);
+    }
+
+    /** The rows of another environment say nothing about the files that this order means. */
+    boolean isOfDatabase(SweepSettings settings) {
+        return new PathDatabases(settings).includesThoseOf(file);
     }
 
     private String note(String name) {

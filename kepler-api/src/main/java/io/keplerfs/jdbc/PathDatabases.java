@@ -41,15 +41,39 @@ record PathDatabases(SweepSettings settings) {
 
     /** Asks the databases for their names, and stores the mark. A mark outlasts three failures in a row. */
     void renew() {
+        if (askForNames()) {
+            mark();
+        }
+    }
+
+    private boolean askForNames() {
         try {
             for (KeyQuery query : JoinedKeys.queriesOf(settings.keys())) {
                 query.check();
             }
+            return true;
         } catch (SQLException | RuntimeException failure) {
             log.log(Level.DEBUG, "the database of " + settings.path() + " does not tell its name: " + failure);
-            return;
+            return false;
         }
-        mark();
+    }
+
+    /** Adds the names to the notes of an erasure order, if a query has found them. */
+    Notes addTo(Notes notes) {
+        Set<String> own = names();
+        return own.isEmpty() ? notes : notes.with(DATABASES, String.join("\n", own));
+    }
+
+    /** Whether this sweeper reads each database that an order names. */
+    boolean includesThoseOf(FileInfo order) {
+        if (note(order, DATABASES).isEmpty()) {
+            return true;
+        }
+        return (!names().isEmpty() || askForNames()) && names().containsAll(namesIn(order));
+    }
+
+    private static Set<String> namesIn(FileInfo file) {
+        return new TreeSet<>(List.of(note(file, DATABASES).split("\n", -1)));
     }
 
     /** Stores the mark with the names that the last queries have found. It does not fail, or a full trash would keep a sweep from emptying it. */
@@ -84,7 +108,7 @@ record PathDatabases(SweepSettings settings) {
         List<FileInfo> expired = new ArrayList<>();
         boolean isMarked = false;
         for (FileInfo mark : marks) {
-            Set<String> its = new TreeSet<>(List.of(note(mark, DATABASES).split("\n", -1)));
+            Set<String> its = namesIn(mark);
             if (!SweepState.isAlive(mark, now) || !note(mark, TRASH).equals(creation)) {
                 expired.add(mark);
             } else if (its.equals(own)) {

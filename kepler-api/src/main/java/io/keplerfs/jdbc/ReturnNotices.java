@@ -17,6 +17,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
+import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 
 /**
@@ -51,6 +53,9 @@ final class ReturnNotices {
 
     /** What {@link #load} has found, by the id of the copy. */
     private final Map<String, FileInfo> loaded = new LinkedHashMap<>();
+
+    /** The folders of the notices of all paths, because this one may have been widened or narrowed. */
+    private final Set<String> folders = new TreeSet<>();
 
     ReturnNotices(SweepSettings settings, UploadTrash.Failures failures, SweepTime now) {
         this.settings = settings;
@@ -115,16 +120,28 @@ final class ReturnNotices {
         return notices;
     }
 
-    /** Leaves out the orders that had committed before the reading, and have had a pass. For those, a later row has brought the file back. */
+    /**
+     * Leaves out the orders of this database that had committed before the reading, and have had a pass. For those, a later row has brought
+     * the file back.
+     */
     private List<ErasureOrder> withFirstPassAhead(List<ErasureOrder> beforeReading) throws KeplerException {
         List<ErasureOrder> orders = new ArrayList<>(ErasureOrder.all(settings));
-        orders.removeIf(order -> order.isNarrowed() && beforeReading.stream().anyMatch(order::isSameCommit));
+        orders.removeIf(order -> order.isNarrowed()
+                && beforeReading.stream().anyMatch(order::isSameCommit)
+                && order.isOfDatabase(settings));
         return orders;
     }
 
     /** Call it before an erasure lists any files. */
     void load() throws KeplerException {
-        list().forEach(notice -> loaded.put(idOfCopy(notice), notice));
+        folders.add(settings.path().stateKey() + FOLDER);
+        for (FileInfo file : StoredKeys.list(places.trash, UploadPath.STATES)) {
+            int end = file.key().indexOf('/', UploadPath.STATES.length());
+            folders.add((end < 0 ? file.key() : file.key().substring(0, end)) + FOLDER);
+            if (isNotice(file)) {
+                loaded.put(idOfCopy(file), file);
+            }
+        }
     }
 
     /** Whether this version has come back from the trash, with keys that may be older than an open order. */
@@ -192,11 +209,19 @@ final class ReturnNotices {
         }
     }
 
-    /** Includes the notices from before the path was widened or narrowed. */
+    /** Each order asks, so this must not list the orders too. */
     private List<FileInfo> list() throws KeplerException {
-        return StoredKeys.list(places.trash, UploadPath.STATES).stream()
-                .filter(file -> file.key().contains(FOLDER) && settings.path().covers(note(file, KEY)))
-                .toList();
+        List<FileInfo> notices = new ArrayList<>();
+        for (String folder : folders) {
+            StoredKeys.list(places.trash, folder).stream()
+                    .filter(this::isNotice)
+                    .forEach(notices::add);
+        }
+        return notices;
+    }
+
+    private boolean isNotice(FileInfo file) {
+        return file.key().contains(FOLDER) && settings.path().covers(note(file, KEY));
     }
 
     private static String idOfCopy(FileInfo notice) {

@@ -438,7 +438,7 @@ class PastFolderTest extends FolderCase {
             setVersioning(Versioning.ON);
             for (Map.Entry<Instant, Map<String, String>> then : pasts.entrySet()) {
                 results.clear();
-                catchThrowableOfType(
+                var unused = catchThrowableOfType(
                         FolderException.class, () -> past("", then.getKey()).restore(heard.withDelete()));
 
                 List<String> failed = namesOf(FAILED);

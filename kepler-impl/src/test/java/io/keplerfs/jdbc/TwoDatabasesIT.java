@@ -4,9 +4,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.keplerfs.Bucket;
+import io.keplerfs.FileInfo;
 import io.keplerfs.InMemoryNetwork;
 import io.keplerfs.KeplerNode;
 import io.keplerfs.KeplerOptions;
+import io.keplerfs.inner.UploadPath;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -106,6 +108,50 @@ class TwoDatabasesIT {
         try (UploadSweeper alone = sweeper(restored).start()) {
             await().atMost(Duration.ofSeconds(120)).until(() -> !files.exists(PAID));
             assertThat(alone.sweep().problem()).isEmpty();
+        }
+    }
+
+    /** Deletes the marks, as the log advises when an environment has gone. */
+    private void forgetDatabases() throws Exception {
+        Bucket trash = node.cluster().bucket("kepler-trash.files");
+        for (FileInfo file : trash.list(UploadPath.STATES)) {
+            if (file.key().contains("/database/")) {
+                trash.delete(file.key());
+            }
+        }
+    }
+
+    @Test
+    void anErasureOfAnotherDatabaseIsNeverCarriedOut() throws Exception {
+        DataSource ofProduction = database(h2("live"), PAID);
+        files.put("documents/4/unclaimed", new byte[1]);
+        assertThatNeitherRemovesAnything(ofProduction, database(h2("trial")));
+        forgetDatabases();
+
+        try (UploadSweeper production = sweeper(ofProduction)) {
+            SweepReport report = production.sweep();
+            assertThat(report.problem()).isEmpty();
+            assertThat(report.openErasures()).isOne();
+        }
+        assertThat(files.exists("documents/4/unclaimed")).isTrue();
+    }
+
+    @Test
+    void theRowsOfAnotherDatabaseUndoNoErasure() throws Exception {
+        try (UploadSweeper production = sweeper(database(h2("erasing"))).withAfter(Duration.ofSeconds(3));
+                UploadSweeper staging = sweeper(database(h2("dump"), PAID))) {
+            assertThat(production.sweep().problem()).isEmpty();
+            production.erase("documents/4/");
+            production.sweep();
+            assertThat(files.exists(PAID)).isFalse();
+            assertThat(staging.sweep().restoredKeys()).containsExactly(PAID);
+            forgetDatabases();
+
+            await().atMost(Duration.ofSeconds(90))
+                    .until(() -> production.sweep().openErasures() == 0);
+
+            assertThat(files.exists(PAID)).isFalse();
+            assertThat(node.cluster().bucket("kepler-trash.files").exists(PAID)).isFalse();
         }
     }
 

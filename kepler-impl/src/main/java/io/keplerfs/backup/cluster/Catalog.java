@@ -140,7 +140,7 @@ record Catalog(
     BucketSettings latestSettings(Entry entry, SiteClaim claim) {
         BucketInfo listed = entry.bucket().info();
         long ofClaim = claim.revision().orElse(entry.revision());
-        boolean isClaimLater = claim.isOf(listed) && ofClaim != entry.revision()
+        boolean isClaimLater = (claim.isOf(listed) && ofClaim != entry.revision())
                 ? ofClaim > entry.revision()
                 : claim.writtenAt().toEpochMilli() > writtenMillis;
         return isClaimLater ? claim.bucket().settings() : listed.settings();
