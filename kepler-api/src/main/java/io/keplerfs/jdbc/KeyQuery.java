@@ -53,6 +53,7 @@ final class KeyQuery implements KeysInUse.Source {
     private volatile @Nullable String schema;
 
     private volatile Optional<String> databaseName = Optional.empty();
+    private volatile boolean hasAnswered;
     private volatile Duration lastWait = Duration.ZERO;
 
     KeyQuery(DataSource database, String sql) {
@@ -144,6 +145,16 @@ final class KeyQuery implements KeysInUse.Source {
         return databaseName;
     }
 
+    /** Asks for the name of the database, unless that has answered before. The caller may have a transaction. */
+    void learnDatabaseName() throws SQLException {
+        if (!hasAnswered) {
+            var unused = Transactions.outside("kepler-database-name", () -> {
+                run(CHECK_TIMEOUT, session -> {});
+                return true;
+            });
+        }
+    }
+
     private Connection connect() throws SQLException {
         long began = System.nanoTime();
         try {
@@ -175,6 +186,7 @@ final class KeyQuery implements KeysInUse.Source {
                 // The keys are complete. Servers that only speak the protocol of PostgreSQL must still be able to
                 // sweep.
             }
+            hasAnswered = true;
         }
     }
 }

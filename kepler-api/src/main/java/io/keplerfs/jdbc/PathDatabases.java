@@ -5,6 +5,7 @@ import io.keplerfs.FileInfo;
 import io.keplerfs.KeplerException;
 import io.keplerfs.Notes;
 import io.keplerfs.PutOptions;
+import io.keplerfs.UnavailableException;
 import java.lang.System.Logger.Level;
 import java.sql.SQLException;
 import java.time.Duration;
@@ -58,8 +59,18 @@ record PathDatabases(SweepSettings settings) {
         }
     }
 
-    /** Adds the names to the notes of an erasure order, if a query has found them. */
-    Notes addTo(Notes notes) {
+    /** Adds the names to the notes of an erasure order. Any database could carry out one without them. */
+    Notes addTo(Notes notes) throws UnavailableException {
+        try {
+            for (KeyQuery query : JoinedKeys.queriesOf(settings.keys())) {
+                query.learnDatabaseName();
+            }
+        } catch (SQLException failure) {
+            throw new UnavailableException(
+                    "no erasure was ordered, because the database of " + settings.path() + " does not tell its name: "
+                            + failure.getMessage(),
+                    failure);
+        }
         Set<String> own = names();
         return own.isEmpty() ? notes : notes.with(DATABASES, String.join("\n", own));
     }

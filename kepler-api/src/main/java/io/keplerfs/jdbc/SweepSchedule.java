@@ -387,8 +387,8 @@ final class SweepSchedule {
             log.log(
                     Level.WARNING,
                     report.unconfirmedErasures().size() + " erasures in " + path
-                            + " delete nothing, because nobody has noted their commit, or the query or the path has changed, or the bucket was restored."
-                            + " Repeat those that are wanted, as docs/java/uploads.md shows. The first are "
+                            + " delete nothing, because nobody has noted their commit, or the query, the path or the database has changed, or the bucket was restored."
+                            + " Repeat those that are wanted, and withdraw those of another environment, as docs/java/uploads.md shows. The first are "
                             + firstOf(report.unconfirmedErasures()));
         }
         if (report.askedFor() > 0 && kind.isWholeSweep()) {

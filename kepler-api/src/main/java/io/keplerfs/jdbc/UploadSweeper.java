@@ -344,7 +344,7 @@ public final class UploadSweeper implements AutoCloseable {
      * @return what has happened. The erasure is complete if there is no {@linkplain SweepReport#problem() problem} and no {@linkplain
      *     SweepReport#openErasures() open erasure}
      * @throws IllegalArgumentException if the argument is not below the path, or is the whole path, or if the query limits its rows
-     * @throws KeplerException if the order could not be stored, or the cluster does not let the work begin
+     * @throws KeplerException if the order could not be stored, if the database has never answered this sweeper, or if the cluster does not let the work begin
      */
     public SweepReport erase(String keyOrFolder) throws KeplerException, InterruptedException {
         requireAllRows();

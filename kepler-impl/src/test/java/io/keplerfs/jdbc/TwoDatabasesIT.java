@@ -123,12 +123,13 @@ class TwoDatabasesIT {
 
     @Test
     void anErasureOfAnotherDatabaseIsNeverCarriedOut() throws Exception {
-        DataSource ofProduction = database(h2("live"), PAID);
         files.put("documents/4/unclaimed", new byte[1]);
-        assertThatNeitherRemovesAnything(ofProduction, database(h2("trial")));
-        forgetDatabases();
+        try (UploadSweeper production = sweeper(database(h2("live"), PAID));
+                UploadSweeper staging = sweeper(database(h2("trial")))) {
+            assertThat(production.sweep().problem()).isEmpty();
+            assertThat(staging.erase("documents/4/").problem()).isPresent();
+            forgetDatabases();
 
-        try (UploadSweeper production = sweeper(ofProduction)) {
             SweepReport report = production.sweep();
             assertThat(report.problem()).isEmpty();
             assertThat(report.openErasures()).isOne();
