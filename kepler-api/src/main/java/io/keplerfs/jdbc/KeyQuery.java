@@ -5,6 +5,7 @@ import java.sql.Array;
 import java.sql.Connection;
 import java.sql.ResultSetMetaData;
 import java.sql.SQLException;
+import java.sql.SQLFeatureNotSupportedException;
 import java.sql.SQLWarning;
 import java.sql.Types;
 import java.time.Duration;
@@ -153,6 +154,9 @@ final class KeyQuery implements KeysInUse.Source {
                 return true;
             });
         }
+        if (!hasAnswered) {
+            throw new SQLException("the statement that asks for it was broken off");
+        }
     }
 
     private Connection connect() throws SQLException {
@@ -182,11 +186,16 @@ final class KeyQuery implements KeysInUse.Source {
             }
             try {
                 databaseName = session.databaseName();
+                hasAnswered = true;
             } catch (SQLException untold) {
                 // The keys are complete. Servers that only speak the protocol of PostgreSQL must still be able to
                 // sweep.
+                if (SqlErrors.isBadStatement(untold)
+                        || untold instanceof SQLFeatureNotSupportedException
+                        || "0A000".equals(untold.getSQLState())) {
+                    hasAnswered = true;
+                }
             }
-            hasAnswered = true;
         }
     }
 }

@@ -1,14 +1,22 @@
 package io.keplerfs.jdbc;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
+import static org.mockito.AdditionalAnswers.delegatesTo;
+import static org.mockito.Mockito.doThrow;
+import static org.mockito.Mockito.mock;
+import static org.mockito.Mockito.when;
 
 import io.keplerfs.Bucket;
 import io.keplerfs.FileInfo;
 import io.keplerfs.InMemoryNetwork;
 import io.keplerfs.KeplerNode;
 import io.keplerfs.KeplerOptions;
+import io.keplerfs.UnavailableException;
 import io.keplerfs.inner.UploadPath;
+import java.sql.Connection;
+import java.sql.SQLException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -135,6 +143,24 @@ class TwoDatabasesIT {
             assertThat(report.openErasures()).isOne();
         }
         assertThat(files.exists("documents/4/unclaimed")).isTrue();
+    }
+
+    @Test
+    void noErasureIsOrderedWhileTheNameOfItsDatabaseIsUnknown() throws Exception {
+        DataSource real = database(h2("nameless"));
+        DataSource losesName = mock(DataSource.class);
+        when(losesName.getConnection()).thenAnswer(call -> {
+            Connection connection = mock(Connection.class, delegatesTo(real.getConnection()));
+            doThrow(new SQLException("cancelled", "57014")).when(connection).getCatalog();
+            return connection;
+        });
+
+        try (UploadSweeper sweeper = sweeper(losesName)) {
+            assertThatThrownBy(() -> sweeper.erase("documents/4/"))
+                    .isInstanceOf(UnavailableException.class)
+                    .hasMessageContaining("broken off");
+        }
+        assertThat(files.exists(PAID)).isTrue();
     }
 
     @Test
