@@ -5,7 +5,6 @@ import java.sql.Array;
 import java.sql.Connection;
 import java.sql.ResultSetMetaData;
 import java.sql.SQLException;
-import java.sql.SQLFeatureNotSupportedException;
 import java.sql.SQLWarning;
 import java.sql.Types;
 import java.time.Duration;
@@ -146,6 +145,11 @@ final class KeyQuery implements KeysInUse.Source {
         return databaseName;
     }
 
+    /** Whether the database has told its name, or that it has none. */
+    boolean hasAnswered() {
+        return hasAnswered;
+    }
+
     /** Asks for the name of the database, unless that has answered before. The caller may have a transaction. */
     void learnDatabaseName() throws SQLException {
         if (!hasAnswered) {
@@ -190,9 +194,7 @@ final class KeyQuery implements KeysInUse.Source {
             } catch (SQLException untold) {
                 // The keys are complete. Servers that only speak the protocol of PostgreSQL must still be able to
                 // sweep.
-                if (SqlErrors.isBadStatement(untold)
-                        || untold instanceof SQLFeatureNotSupportedException
-                        || "0A000".equals(untold.getSQLState())) {
+                if (SqlErrors.isLastingRefusal(untold)) {
                     hasAnswered = true;
                 }
             }

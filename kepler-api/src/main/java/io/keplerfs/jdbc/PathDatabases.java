@@ -112,6 +112,9 @@ record PathDatabases(SweepSettings settings) {
      * others only if neither side has them all. A mark that a restore has brought into this cluster means nothing.
      */
     Optional<String> obstacle(Instant now, boolean isDryRun) throws KeplerException {
+        if (!JoinedKeys.queriesOf(settings.keys()).stream().allMatch(KeyQuery::hasAnswered)) {
+            return Optional.of("the database has not told its name, so it may be that of another environment");
+        }
         Set<String> own = names();
         List<FileInfo> marks = own.isEmpty() ? List.of() : StoredKeys.list(trash(), folder());
         String creation = marks.isEmpty() ? "" : creationOfTrash();

@@ -234,7 +234,7 @@ final class QuerySession implements AutoCloseable {
             // initdb draws this number, and standbys and physical backups keep it.
             return Optional.of(name + " on the server " + value("SELECT system_identifier FROM pg_control_system()"));
         } catch (SQLException refused) {
-            if (!SqlErrors.isBadStatement(refused)) {
+            if (!SqlErrors.isLastingRefusal(refused)) {
                 throw refused;
             }
             return Optional.of(name);

@@ -1,6 +1,7 @@
 package io.keplerfs.jdbc;
 
 import java.sql.SQLException;
+import java.sql.SQLFeatureNotSupportedException;
 import java.sql.SQLTimeoutException;
 import java.sql.SQLTransientConnectionException;
 import java.util.Objects;
@@ -50,5 +51,12 @@ final class SqlErrors {
     /** Whether the error is of the standard class "syntax error or access rule violation". */
     static boolean isBadStatement(SQLException failure) {
         return String.valueOf(failure.getSQLState()).startsWith("42");
+    }
+
+    /** Whether the statement is bad or unsupported, so that a second attempt would fail too. */
+    static boolean isLastingRefusal(SQLException failure) {
+        return isBadStatement(failure)
+                || failure instanceof SQLFeatureNotSupportedException
+                || String.valueOf(failure.getSQLState()).startsWith("0A");
     }
 }

@@ -146,7 +146,7 @@ class TwoDatabasesIT {
     }
 
     @Test
-    void noErasureIsOrderedWhileTheNameOfItsDatabaseIsUnknown() throws Exception {
+    void nothingIsRemovedWhileTheNameOfItsDatabaseIsUnknown() throws Exception {
         DataSource real = database(h2("nameless"));
         DataSource losesName = mock(DataSource.class);
         when(losesName.getConnection()).thenAnswer(call -> {
@@ -159,6 +159,7 @@ class TwoDatabasesIT {
             assertThatThrownBy(() -> sweeper.erase("documents/4/"))
                     .isInstanceOf(UnavailableException.class)
                     .hasMessageContaining("broken off");
+            assertThat(sweeper.confirm().problem().orElseThrow()).contains("has not told its name");
         }
         assertThat(files.exists(PAID)).isTrue();
     }
