@@ -101,6 +101,7 @@
                 <exclude>io/keplerfs/work/*.java</exclude>
                 <exclude>io/keplerfs/CopyAccess.java</exclude>
                 <exclude>io/keplerfs/ExpiredHistory.java</exclude>
+                <exclude>io/keplerfs/LostHistory.java</exclude>
                 <exclude>io/keplerfs/KeplerProvider.java</exclude>
                 <exclude>io/keplerfs/PartialMove.java</exclude>
                 <exclude>io/keplerfs/PendingFile.java</exclude>
