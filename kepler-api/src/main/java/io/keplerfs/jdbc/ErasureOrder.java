@@ -74,7 +74,7 @@ record ErasureOrder(FileInfo file) {
         TrashBucket.prepare(settings.cluster(), path);
         PutOptions options = PutOptions.ifAbsent()
                 .withNotes(settings.sources()
-                        .addTo(new PathDatabases(settings).addTo(Notes.NONE))
+                        .addTo(new PathDatabases(settings).addTo(Notes.NONE, now))
                         .with(PREFIX, path.prefix())
                         .with(TARGET, target)
                         .with(QUERY, settings.queryHash())
@@ -148,7 +148,7 @@ record ErasureOrder(FileInfo file) {
         return settings.path().covers(target())
                 && (note(QUERY).equals(settings.queryHash())
                         || settings.sources().includes(KeySources.in(file.notes())))
-                && isOfDatabase(settings);
+                && new PathDatabases(settings).mayCarryOut(file);
     }
 
     /** The rows of another environment say nothing about the files that this order means. */

@@ -153,11 +153,16 @@ final class KeyQuery implements KeysInUse.Source {
     /** Asks for the name of the database, unless that has answered before. The caller may have a transaction. */
     void learnDatabaseName() throws SQLException {
         if (!hasAnswered) {
-            var unused = Transactions.outside("kepler-database-name", () -> {
-                run(CHECK_TIMEOUT, session -> {});
-                return true;
-            });
+            askForDatabaseName();
         }
+    }
+
+    /** The caller may have a transaction. */
+    void askForDatabaseName() throws SQLException {
+        var unused = Transactions.outside("kepler-database-name", () -> {
+            run(CHECK_TIMEOUT, session -> {});
+            return true;
+        });
         if (!hasAnswered) {
             throw new SQLException("the statement that asks for it was broken off");
         }

@@ -28,6 +28,7 @@ import java.util.TreeSet;
 record PathDatabases(SweepSettings settings) {
     private static final String DATABASES = "databases";
     private static final String TRASH = "trash";
+    private static final String CONTESTED = "contested";
 
     /** A mark lasts for over a minute, however short {@code after} is. */
     private static final Duration SHORTEST_PERIOD = SweepState.MINUTE.dividedBy(2);
@@ -40,11 +41,9 @@ record PathDatabases(SweepSettings settings) {
         return half.compareTo(SHORTEST_PERIOD) > 0 ? half : SHORTEST_PERIOD;
     }
 
-    /** Asks the databases for their names, and stores the mark. A mark outlasts three failures in a row. */
-    void renew() {
-        if (askForNames()) {
-            mark();
-        }
+    /** Asks the databases for their names, and stores the mark. Returns whether both have succeeded. */
+    boolean renew() {
+        return askForNames() && mark();
     }
 
     private boolean askForNames() {
@@ -59,11 +58,19 @@ record PathDatabases(SweepSettings settings) {
         }
     }
 
-    /** Adds the names to the notes of an erasure order. Any database could carry out one without them. */
-    Notes addTo(Notes notes) throws UnavailableException {
+    /** Adds the names to the notes of an erasure order, and whether another database has a fresh mark. */
+    Notes addTo(Notes notes, Instant now) throws KeplerException {
+        boolean isContested;
         try {
             for (KeyQuery query : JoinedKeys.queriesOf(settings.keys())) {
                 query.learnDatabaseName();
+            }
+            isContested = obstacle(now, /* isDryRun= */ true).isPresent();
+            if (isContested) {
+                // The other name may be the new one of this very database.
+                for (KeyQuery query : JoinedKeys.queriesOf(settings.keys())) {
+                    query.askForDatabaseName();
+                }
             }
         } catch (SQLException failure) {
             throw new UnavailableException(
@@ -72,7 +79,13 @@ record PathDatabases(SweepSettings settings) {
                     failure);
         }
         Set<String> own = names();
-        return own.isEmpty() ? notes : notes.with(DATABASES, String.join("\n", own));
+        Notes named = own.isEmpty() ? notes : notes.with(DATABASES, String.join("\n", own));
+        return isContested ? named.with(CONTESTED, "true") : named;
+    }
+
+    /** An order of the only database of its path passes to the successor of that database, as after an upgrade of its server. */
+    boolean mayCarryOut(FileInfo order) {
+        return note(order, CONTESTED).isEmpty() || includesThoseOf(order);
     }
 
     /** Whether this sweeper reads each database that an order names. */
@@ -88,7 +101,7 @@ record PathDatabases(SweepSettings settings) {
     }
 
     /** Stores the mark with the names that the last queries have found. It does not fail, or a full trash would keep a sweep from emptying it. */
-    void mark() {
+    boolean mark() {
         Set<String> own = names();
         try {
             if (!own.isEmpty()) {
@@ -102,8 +115,10 @@ record PathDatabases(SweepSettings settings) {
                                 new byte[0],
                                 PutOptions.defaults().withNotes(notes));
             }
+            return true;
         } catch (KeplerException failure) {
             log.log(Level.DEBUG, "the database of " + settings.path() + " has no fresh mark: " + failure);
+            return false;
         }
     }
 
@@ -132,10 +147,10 @@ record PathDatabases(SweepSettings settings) {
             }
         }
         if (!isDryRun) {
-            var unused =
+            var unusedErased =
                     new UploadTrash(settings.cluster(), settings.path(), (action, key, cause) -> {}).erase(expired);
             if (!isMarked) {
-                mark();
+                var unused = mark();
             }
         }
         return obstacle;

@@ -7,7 +7,6 @@ import io.keplerfs.NotFoundException;
 import io.keplerfs.UnavailableException;
 import io.keplerfs.inner.SweptPath;
 import io.keplerfs.inner.TrashBucket;
-import io.keplerfs.inner.TrashEntry;
 import io.keplerfs.inner.UploadPath;
 import io.keplerfs.text.Escapes;
 import java.lang.System.Logger.Level;
@@ -68,6 +67,8 @@ final class SweepSchedule {
     private Optional<Instant> sweepWantedSince;
     private boolean hasJustStarted = true;
     private Optional<Instant> markedAt = Optional.empty();
+
+    private Duration untilNextMark = Duration.ZERO;
     private boolean isFileAwaited;
     private List<ErasureOrder> triedOrders = List.of();
     private Optional<Instant> failingSince = Optional.empty();
@@ -178,7 +179,7 @@ final class SweepSchedule {
             return settings.cluster()
                     .bucket(settings.path().trash())
                     .find(key)
-                    .filter(entry -> !TrashEntry.isSuperseded(entry))
+                    .filter(entry -> !UploadTrash.isSuperseded(entry))
                     .isPresent();
         } catch (NotFoundException | ForbiddenException noTrash) {
             return false;
@@ -224,13 +225,12 @@ final class SweepSchedule {
     /** The start has just asked the database for its name. */
     private void markDatabase() {
         PathDatabases databases = new PathDatabases(settings);
-        if (markedAt.isEmpty()) {
-            databases.mark();
-        } else if (SweepState.isRecent(markedAt.get(), databases.period(), clock.now())) {
+        if (markedAt.filter(time -> SweepState.isRecent(time, untilNextMark, clock.now()))
+                .isPresent()) {
             return;
-        } else {
-            databases.renew();
         }
+        boolean isMarked = markedAt.isEmpty() ? databases.mark() : databases.renew();
+        untilNextMark = isMarked ? databases.period() : SweepState.MINUTE;
         markedAt = Optional.of(clock.now());
     }
 

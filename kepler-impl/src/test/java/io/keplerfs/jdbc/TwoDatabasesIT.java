@@ -165,6 +165,19 @@ class TwoDatabasesIT {
     }
 
     @Test
+    void theSuccessorOfTheOnlyDatabaseCompletesItsErasures() throws Exception {
+        try (UploadSweeper former = sweeper(database(h2("before-upgrade")))) {
+            assertThat(former.erase("documents/4/").openErasures()).isOne();
+        }
+        forgetDatabases();
+
+        try (UploadSweeper next = sweeper(database(h2("after-upgrade")))) {
+            await().atMost(Duration.ofSeconds(20)).until(() -> next.sweep().openErasures() == 0);
+        }
+        assertThat(node.cluster().bucket("kepler-trash.files").exists(PAID)).isFalse();
+    }
+
+    @Test
     void theRowsOfAnotherDatabaseUndoNoErasure() throws Exception {
         try (UploadSweeper production = sweeper(database(h2("erasing"))).withAfter(Duration.ofSeconds(3));
                 UploadSweeper staging = sweeper(database(h2("dump"), PAID))) {
