@@ -2,7 +2,6 @@ package io.keplerfs.inner;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.keplerfs.FileInfo;
 import io.keplerfs.Notes;
 import io.keplerfs.values.VersionId;
 import io.keplerfs.work.Hashes;
@@ -23,8 +22,9 @@ public final class TrashEntry {
 
     private TrashEntry() {}
 
-    public static boolean isSuperseded(FileInfo entry) {
-        return isSuperseded(entry.version(), entry.notes());
+    /** Whether the notes have the mark of any version. */
+    public static boolean hasMark(Notes notes) {
+        return notes.pairs().containsKey(SUPERSEDED);
     }
 
     public static boolean isSuperseded(VersionId entry, Notes notes) {

@@ -339,7 +339,7 @@ public record FileCommitter(
         return findBucket(bucket, asked.durability(), call.left())
                 .thenApply(record -> record.registerOf(bucket, key))
                 .thenCompose(register -> saveTargetOfMove(bucket, register, options, call)
-                        .thenCompose(saved -> namesVersion(options)
+                        .thenCompose(saved -> namesVersion(options) || options.durability() != Durability.FAST
                                 ? trashEntries.beforeRemoval(register, call)
                                 : completedFuture(false))
                         .thenCompose(marked -> delete(register, options, version, call)))
@@ -349,6 +349,11 @@ public record FileCommitter(
 
     private static boolean namesVersion(DeleteOptions options) {
         return options.ifMatch().isPresent() || options.ifTag().isPresent();
+    }
+
+    /** For a delete that is one step of a call. That step marks the entry too, but cannot wait for the backup. */
+    CompletableFuture<Boolean> saveMarkInTrash(RegisterKey file, CallContext call) {
+        return call.awaitsBackup() ? trashEntries.beforeRemoval(file, call) : completedFuture(false);
     }
 
     /** The last step of a move deletes its source. If the backup got that before the target, it would have the file under neither key. */

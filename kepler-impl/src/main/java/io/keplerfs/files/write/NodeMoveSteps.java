@@ -98,6 +98,7 @@ record NodeMoveSteps(
         call.alsoChanges(bucketName, prefix + key);
         return paths.files()
                 .saveTargetOfMove(bucketName, register(key), options, call)
+                .thenCompose(saved -> paths.files().saveMarkInTrash(register(key), call))
                 .thenCompose(saved -> paths.node().registers().chosenOrNewVersion(options.version()))
                 .thenCompose(id -> paths.files().deleteAsStep(register(key), options, id));
     }

@@ -260,7 +260,12 @@ final class PathCall {
         }
         WriteCondition unclaimed =
                 WriteCondition.of(DeleteOptions.ifMatch(file.etag()).withIfClaimed(false));
-        return race(file, paths.files().delete(register, unclaimed, id, terms)).thenApply(Optional::isPresent);
+        return race(
+                        file,
+                        paths.files()
+                                .saveMarkInTrash(register, steps.call())
+                                .thenCompose(saved -> paths.files().delete(register, unclaimed, id, terms)))
+                .thenApply(Optional::isPresent);
     }
 
     private <T> CompletableFuture<Optional<T>> race(FileInfo file, CompletableFuture<T> commit) {

@@ -44,19 +44,17 @@ public record TrashEntries(Views views, BucketCatalog buckets, CurrentVersionRea
                         trash -> bucket.equals(trash.settings().notes().get(UploadPath.TRASH_MARK))));
     }
 
-    /** As {@link #beforeRemoval(RegisterKey, Deadline)}. A call that waits for the backup also waits for the mark. */
+    /** As {@link #beforeRemoval(RegisterKey, Deadline)}. If the call waits for the backup, that gets the mark before the removal. */
     public CompletableFuture<Boolean> beforeRemoval(RegisterKey file, CallContext call) {
-        return beforeRemoval(file, call.deadline).thenApply(isMarked -> {
-            if (isMarked) {
-                call.alsoChanges(new UploadPath(BucketNames.bucketOf(file.bucket()), "").trash(), file.key());
-            }
-            return isMarked;
-        });
+        String trash = new UploadPath(BucketNames.bucketOf(file.bucket()), "").trash();
+        return beforeRemoval(file, call.deadline)
+                .thenCompose(isMarked ->
+                        isMarked ? call.saveFirst(trash, file.key()).thenApply(saved -> true) : completedFuture(false));
     }
 
     /**
      * Marks the entry of a key, unless the current file is its original, as at the end of a sweep's move. The mark is true whether or not
-     * the removal follows, so it comes first, and no crash can separate the two. Completes with whether it has marked one.
+     * the removal follows, so it comes first, and no crash can separate the two. Completes with whether there is a marked entry.
      */
     CompletableFuture<Boolean> beforeRemoval(RegisterKey file, Deadline deadline) {
         UploadPath swept = new UploadPath(BucketNames.bucketOf(file.bucket()), "");
@@ -94,7 +92,7 @@ public record TrashEntries(Views views, BucketCatalog buckets, CurrentVersionRea
             StoredVersion entry = StoredVersion.current(read).orElse(null);
             if (entry == null
                     || TrashEntry.isSuperseded(entry.id(), entry.manifest().notes())) {
-                return completedFuture(false);
+                return completedFuture(entry != null);
             }
             return isSuperseded
                     .apply(entry)

@@ -864,6 +864,43 @@ class SweepStoriesTest {
         assertThat(in(trash)).containsExactly("unused");
     }
 
+    /** The removal of the marker stands for a node that dies before the second step of the delete. */
+    @Test
+    void aPlainDeleteMarksTheFormerFileBeforeItDeletesAnything() {
+        oneFileLosesItsRow();
+        call(sweeper::sweep);
+        call(() -> cluster.changeBucket(trash.name(), now -> now.withVersioning(BucketSettings.Versioning.ON)));
+        String key = call(this::reuseKey).key();
+
+        call(() -> files.delete(key));
+        call(() -> {
+            FileInfo marker = trash.versions().list(key).iterator().next().file();
+            return trash.versions().delete(key, marker.version(), DeleteOptions.defaults());
+        });
+
+        assertThatNoFormerFileReturns();
+    }
+
+    @Test
+    void aFormerFileStaysInTheTrashAfterARestoreByHand() {
+        oneFileLosesItsRow();
+        call(sweeper::sweep);
+        call(() -> removeByEtag(reuseKey()));
+
+        call(() -> {
+            FileInfo lost = trash.find("documents/unused").orElseThrow();
+            world.threads.sleep(ofMinutes(2));
+            long nowMillis = trash.put(lost.key(), new byte[1]).modifiedAt().toEpochMilli();
+            VersionId id = StateDate.idOfRestored(trash.name(), lost.key(), lost.modifiedAt(), nowMillis, false);
+            return trash.put(
+                    lost.key(),
+                    new byte[1],
+                    PutOptions.defaults().withVersion(id).withNotes(lost.notes()));
+        });
+
+        assertThatNoFormerFileReturns();
+    }
+
     /** The copy in the trash is then younger than the file that has replaced its original. */
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
