@@ -1,5 +1,6 @@
 package io.keplerfs;
 
+import io.keplerfs.inner.TrashEntry;
 import io.keplerfs.text.AttributeNotes;
 import io.keplerfs.text.MoveNote;
 import io.keplerfs.text.S3Notes;
@@ -83,7 +84,7 @@ final class CopyingMove {
 
     /** A copy has its own hold, grants and encryption, and not the traces of a move. */
     private static Notes inheritable(Notes notes) {
-        Map<String, String> pairs = new HashMap<>(notes.pairs());
+        Map<String, String> pairs = new HashMap<>(TrashEntry.withoutMark(notes).pairs());
         pairs.keySet().removeAll(S3Notes.OF_STORED_BYTES);
         pairs.keySet().removeAll(List.of(S3Notes.OWNER, S3Notes.ACL, MoveNote.NAME));
         return new Notes(AttributeNotes.isTagOfWriter(notes.tag()) ? notes.tag() : "", pairs, Hold.NONE);

@@ -56,9 +56,9 @@ public record MoveClaim(
         return in(file.notes()).filter(MoveClaim::isOpen).isPresent();
     }
 
-    /** The notes that a copy takes from this version. It gets no tag of a claim, and no claim of an earlier move. */
+    /** The notes that a copy takes from this version. It gets no tag of a claim, no claim of an earlier move, and no mark of the trash. */
     public static Notes forCopyOf(VersionId version, Notes notes) {
-        Notes untagged = hasTagOfWriter(notes) ? notes : notes.withTag("");
+        Notes untagged = TrashEntry.withoutMark(hasTagOfWriter(notes) ? notes : notes.withTag(""));
         return in(notes).filter(claim -> !claim.source.equals(version)).isPresent()
                 ? untagged.without(MoveNote.NAME)
                 : untagged;

@@ -2,6 +2,7 @@ package io.keplerfs.inner;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.keplerfs.FileInfo;
 import io.keplerfs.Notes;
 import io.keplerfs.values.VersionId;
 import io.keplerfs.work.Hashes;
@@ -22,9 +23,15 @@ public final class TrashEntry {
 
     private TrashEntry() {}
 
-    /** Whether the notes have the mark of any version. */
-    public static boolean hasMark(Notes notes) {
-        return notes.pairs().containsKey(SUPERSEDED);
+    /** A restore by hand gives an entry a new version, and keeps the mark of its former one. */
+    public static boolean isSuperseded(FileInfo entry) {
+        return isSuperseded(entry.version(), entry.notes())
+                || (entry.notes().pairs().containsKey(SUPERSEDED) && !namesOriginal(entry.version()));
+    }
+
+    /** A copy is another file, so it does not get the mark. */
+    public static Notes withoutMark(Notes notes) {
+        return notes.without(SUPERSEDED);
     }
 
     public static boolean isSuperseded(VersionId entry, Notes notes) {

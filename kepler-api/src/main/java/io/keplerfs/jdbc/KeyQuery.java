@@ -54,6 +54,7 @@ final class KeyQuery implements KeysInUse.Source {
 
     private volatile Optional<String> databaseName = Optional.empty();
     private volatile boolean hasAnswered;
+    private volatile long answeredNanos = System.nanoTime();
     private volatile Duration lastWait = Duration.ZERO;
 
     KeyQuery(DataSource database, String sql) {
@@ -157,8 +158,11 @@ final class KeyQuery implements KeysInUse.Source {
         }
     }
 
-    /** The caller may have a transaction. */
+    /** The caller may have a transaction, and so a connection of the same pool. So a recent answer is enough. */
     void askForDatabaseName() throws SQLException {
+        if (hasAnswered && System.nanoTime() - answeredNanos < SweepState.MINUTE.toNanos()) {
+            return;
+        }
         var unused = Transactions.outside("kepler-database-name", () -> {
             run(CHECK_TIMEOUT, session -> {});
             return true;
@@ -195,6 +199,7 @@ final class KeyQuery implements KeysInUse.Source {
             }
             try {
                 databaseName = session.databaseName();
+                answeredNanos = System.nanoTime();
                 hasAnswered = true;
             } catch (SQLException untold) {
                 // The keys are complete. Servers that only speak the protocol of PostgreSQL must still be able to

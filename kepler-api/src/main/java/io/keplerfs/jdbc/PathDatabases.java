@@ -115,7 +115,7 @@ record PathDatabases(SweepSettings settings) {
                                 new byte[0],
                                 PutOptions.defaults().withNotes(notes));
             }
-            return true;
+            return haveAllAnswered();
         } catch (KeplerException failure) {
             log.log(Level.DEBUG, "the database of " + settings.path() + " has no fresh mark: " + failure);
             return false;
@@ -127,7 +127,7 @@ record PathDatabases(SweepSettings settings) {
      * others only if neither side has them all. A mark that a restore has brought into this cluster means nothing.
      */
     Optional<String> obstacle(Instant now, boolean isDryRun) throws KeplerException {
-        if (!JoinedKeys.queriesOf(settings.keys()).stream().allMatch(KeyQuery::hasAnswered)) {
+        if (!haveAllAnswered()) {
             return Optional.of("the database has not told its name, so it may be that of another environment");
         }
         Set<String> own = names();
@@ -154,6 +154,10 @@ record PathDatabases(SweepSettings settings) {
             }
         }
         return obstacle;
+    }
+
+    private boolean haveAllAnswered() {
+        return JoinedKeys.queriesOf(settings.keys()).stream().allMatch(KeyQuery::hasAnswered);
     }
 
     private String describe(Set<String> own, Set<String> other, FileInfo mark) {

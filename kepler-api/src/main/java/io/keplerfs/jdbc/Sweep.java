@@ -6,6 +6,7 @@ import io.keplerfs.KeplerException;
 import io.keplerfs.ListOptions;
 import io.keplerfs.ListPage;
 import io.keplerfs.NotFoundException;
+import io.keplerfs.inner.TrashEntry;
 import io.keplerfs.inner.UploadPath;
 import io.keplerfs.inner.Variants;
 import io.keplerfs.jdbc.SweepReport.Count;
@@ -264,7 +265,7 @@ final class Sweep {
         Predicate<FileInfo> isNamed = entry -> {
             tally.addToTrash(1, entry.sizeBytes());
             var unused = seen.mark(entry.key());
-            if (UploadTrash.isSuperseded(entry)) {
+            if (TrashEntry.isSuperseded(entry)) {
                 expired += isExpired(entry) ? 1 : 0;
                 return false;
             }
@@ -369,7 +370,7 @@ final class Sweep {
         walkTrash(entry -> isExpired(entry) && !asked.mark(entry), entries -> {
             List<FileInfo> named = entries.stream()
                     .filter(entry -> first.contains(entry.key()) || second.contains(entry.key()))
-                    .filter(entry -> !UploadTrash.isSuperseded(entry))
+                    .filter(entry -> !TrashEntry.isSuperseded(entry))
                     .toList();
             List<FileInfo> needless = new ArrayList<>(entries);
             needless.removeAll(places.withoutFile(named));

@@ -193,13 +193,6 @@ final class UploadTrash {
         return entries;
     }
 
-    /** A restore by hand gives an entry a new version, and keeps the mark of its former one. */
-    static boolean isSuperseded(FileInfo entry) {
-        return TrashEntry.isSuperseded(entry.version(), entry.notes())
-                || (TrashEntry.hasMark(entry.notes())
-                        && StateDate.of(entry, Instant.MIN).writer() != StateDate.Writer.USER);
-    }
-
     static boolean isReservation(FileInfo entry) {
         return entry.sizeBytes() == 0 && entry.notes().pairs().containsKey(RESERVATION);
     }
@@ -255,7 +248,7 @@ final class UploadTrash {
     }
 
     boolean canReturn(String key) throws KeplerException {
-        return trash.find(key).filter(entry -> !UploadTrash.isSuperseded(entry)).isPresent();
+        return trash.find(key).filter(entry -> !TrashEntry.isSuperseded(entry)).isPresent();
     }
 
     /** Marks those of these entries whose key has a later file. A node does that too, before it removes such a file. */

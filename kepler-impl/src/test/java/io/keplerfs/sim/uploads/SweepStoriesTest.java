@@ -882,6 +882,19 @@ class SweepStoriesTest {
     }
 
     @Test
+    void aCopyOfAFormerFileDoesNotGetItsMark() {
+        oneFileLosesItsRow();
+        call(sweeper::sweep);
+        call(() -> removeByEtag(reuseKey()));
+        FileInfo entry = call(() -> trash.find("documents/unused")).orElseThrow();
+
+        FileInfo copy = call(() -> files.join("documents/rescued", List.of(Piece.of(entry)), PutOptions.defaults()));
+
+        assertThat(entry.notes().pairs()).isNotEmpty();
+        assertThat(copy.notes().pairs()).isEmpty();
+    }
+
+    @Test
     void aFormerFileStaysInTheTrashAfterARestoreByHand() {
         oneFileLosesItsRow();
         call(sweeper::sweep);
