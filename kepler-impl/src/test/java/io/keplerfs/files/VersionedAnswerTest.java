@@ -96,6 +96,8 @@ class VersionedAnswerTest {
         VersionId slower = bucket.put("other", CONTENT, PutOptions.defaults()).version();
         cluster.pass(Duration.ofMillis(100));
         VersionId first = bucket.put("a", CONTENT, PutOptions.defaults()).version();
+        // Both ids have one slot, so a call in the same millisecond could be a copy.
+        cluster.pass(Duration.ofMillis(2));
         bucket.put("a", CONTENT, PutOptions.defaults().withVersion(slower));
         bucket.set(Versioning.ON);
         bucket.putHeavy("a", 0, laterPuts);
