@@ -114,7 +114,7 @@ class TwoDatabasesIT {
         assertThat(problem).contains("TWO-DATABASES-FORMER", "TWO-DATABASES-RESTORED");
 
         try (UploadSweeper alone = sweeper(restored).start()) {
-            await().atMost(Duration.ofSeconds(120)).until(() -> !files.exists(PAID));
+            await().atMost(Duration.ofMinutes(2)).until(() -> !files.exists(PAID));
             assertThat(alone.sweep().problem()).isEmpty();
         }
     }
