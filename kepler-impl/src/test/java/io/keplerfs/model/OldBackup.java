@@ -9,6 +9,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.google.gson.JsonParser;
 import io.keplerfs.BucketSettings;
 import io.keplerfs.FileInfo;
+import io.keplerfs.LostHistory;
 import io.keplerfs.admin.MirrorCopy;
 import io.keplerfs.json.NotesJson;
 import io.keplerfs.model.SettingSteps.Setting;
@@ -67,7 +68,8 @@ final class OldBackup {
     private BucketSettings settingsAtSite() throws IOException {
         String claim = new String(deployment.site.cluster().bucket(ARCHIVE).get(".kepler/claim"), UTF_8);
         return NotesJson.settings(
-                JsonParser.parseString(claim).getAsJsonObject().getAsJsonObject("settings"));
+                        JsonParser.parseString(claim).getAsJsonObject().getAsJsonObject("settings"))
+                .withoutNote(LostHistory.NOTE);
     }
 
     String restore(Into into, Random random) throws IOException {
