@@ -1,5 +1,6 @@
 package io.keplerfs;
 
+import io.keplerfs.inner.OutboxNote;
 import io.keplerfs.inner.TrashEntry;
 import io.keplerfs.text.AttributeNotes;
 import io.keplerfs.text.MoveNote;
@@ -82,11 +83,11 @@ final class CopyingMove {
                 && inheritable(source.notes()).equals(inheritable(copy.notes()));
     }
 
-    /** A copy has its own hold, grants and encryption, and not the traces of a move. */
+    /** A copy has its own hold, grants and encryption, and not the traces of a move or an outbox. */
     private static Notes inheritable(Notes notes) {
         Map<String, String> pairs = new HashMap<>(TrashEntry.withoutMark(notes).pairs());
         pairs.keySet().removeAll(S3Notes.OF_STORED_BYTES);
-        pairs.keySet().removeAll(List.of(S3Notes.OWNER, S3Notes.ACL, MoveNote.NAME));
+        pairs.keySet().removeAll(List.of(S3Notes.OWNER, S3Notes.ACL, MoveNote.NAME, OutboxNote.NAME));
         return new Notes(AttributeNotes.isTagOfWriter(notes.tag()) ? notes.tag() : "", pairs, Hold.NONE);
     }
 

@@ -56,9 +56,10 @@ public record MoveClaim(
         return in(file.notes()).filter(MoveClaim::isOpen).isPresent();
     }
 
-    /** The notes that a copy takes from this version. It gets no tag of a claim, no claim of an earlier move, and no mark of the trash. */
+    /** The notes that a copy takes from this version. It gets no tag of a claim, no claim of an earlier move, and no mark of the trash or of an outbox. */
     public static Notes forCopyOf(VersionId version, Notes notes) {
-        Notes untagged = TrashEntry.withoutMark(hasTagOfWriter(notes) ? notes : notes.withTag(""));
+        Notes untagged = TrashEntry.withoutMark(hasTagOfWriter(notes) ? notes : notes.withTag(""))
+                .without(OutboxNote.NAME);
         return in(notes).filter(claim -> !claim.source.equals(version)).isPresent()
                 ? untagged.without(MoveNote.NAME)
                 : untagged;

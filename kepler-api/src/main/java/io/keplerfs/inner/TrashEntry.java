@@ -16,8 +16,16 @@ import org.jspecify.annotations.NullMarked;
  */
 @NullMarked
 public final class TrashEntry {
-    /** This note has the version of its entry, so that it means nothing on a copy. */
+    /**
+     * This note begins with the version of its entry, so that it means nothing on a copy. A space and the version of the later file may
+     * follow. So each further file changes the notes, and a sweep that has read the entry before cannot replace it.
+     */
     private static final String SUPERSEDED = "superseded-in-trash";
+
+    private static final String RESERVATION = "reserved-by-sweep";
+
+    /** An empty entry with these notes holds the place of a file that a sweep is moving. */
+    public static final Notes OF_RESERVATION = Notes.NONE.with(RESERVATION, "true");
 
     private static final int HASH_BITS = 31;
 
@@ -35,12 +43,16 @@ public final class TrashEntry {
     }
 
     public static boolean isSuperseded(VersionId entry, Notes notes) {
-        return entry.toString().equals(notes.pairs().get(SUPERSEDED));
+        return notes.pairs().getOrDefault(SUPERSEDED, "").startsWith(entry.toString());
+    }
+
+    public static boolean isReservation(FileInfo entry) {
+        return entry.sizeBytes() == 0 && entry.notes().pairs().containsKey(RESERVATION);
     }
 
     /** Adds the mark to the notes of an entry. */
-    public static Notes superseded(VersionId entry, Notes notes) {
-        return notes.with(SUPERSEDED, entry.toString());
+    public static Notes superseded(VersionId entry, Notes notes, VersionId laterFile) {
+        return notes.with(SUPERSEDED, entry + " " + laterFile);
     }
 
     /**

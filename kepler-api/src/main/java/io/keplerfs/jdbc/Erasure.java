@@ -14,6 +14,7 @@ import io.keplerfs.PreconditionFailedException;
 import io.keplerfs.UnavailableException;
 import io.keplerfs.VersionPage;
 import io.keplerfs.inner.OutboxNote;
+import io.keplerfs.inner.TrashEntry;
 import io.keplerfs.inner.Variants;
 import io.keplerfs.jdbc.SweepReport.Count;
 import io.keplerfs.restore.StateDate;
@@ -255,7 +256,7 @@ final class Erasure {
         if (left.isEmpty() && (isConfirmed || order.isInert() || !isYoung(order.file()))) {
             close();
         } else if (isConfirmed && !isDryRun) {
-            order.narrowTo(settings, left, spared);
+            order.narrowTo(settings, left, spared, scope.begun());
         } else if (!isConfirmed
                 && !order.isInert()
                 && !left.isEmpty()
@@ -368,13 +369,13 @@ final class Erasure {
             return false;
         }
         claim.keep(false);
-        Optional<FileInfo> copy = places.trash.find(key).filter(entry -> !UploadTrash.isReservation(entry));
+        Optional<FileInfo> copy = places.trash.find(key).filter(entry -> !TrashEntry.isReservation(entry));
         Optional<FileInfo> file = copy.isEmpty() ? Optional.empty() : places.files.find(key);
         return file.isEmpty() || !isWrittenLater(file.get()) || !isAfter(file.get(), copy.get());
     }
 
     private boolean isLater(FileInfo file) throws KeplerException {
-        return isWrittenLater(file) && !isPutEarlier(file);
+        return isWrittenLater(file) && !isPutEarlier(file) && !scope.begun().test(file.key());
     }
 
     /** An outbox writes its file any time after the application has handed the content over. */

@@ -33,7 +33,8 @@ import java.util.function.Predicate;
  * committed    the note "committed" has the end of the transaction, in milliseconds since 1970 by the clock of a node. The note
  *              "committed-in-cluster" has it in the time of the cluster, which counts until the bucket is made anew
  * narrowed     a pass has left files, whose keys are the content, as one piece of KeysInUse. The order covers no others any more.
- *              The key of a spared file is there with a NUL before it, and the note "spared" counts those keys
+ *              The key of a spared file is there with a NUL before it, and the note "spared" counts those keys.
+ *              A key has the character 1 before it if its upload began before the order, and its file will not tell that
  * inert        narrowed to spared files only. It erases nothing, and stays until they have gone or a later order names them
  * </pre>
  */
@@ -47,6 +48,7 @@ record ErasureOrder(FileInfo file) {
     private static final String COMMITTED_IN_CLUSTER = "committed-in-cluster";
     private static final String SPARED = "spared";
     private static final String MARK_OF_SPARED = "\0";
+    private static final String MARK_OF_BEGUN = "\1";
 
     /** Orders for one target can have the same time, and each needs its own file. */
     private static final int MOST_AT_ONCE = 100;
@@ -60,8 +62,13 @@ record ErasureOrder(FileInfo file) {
         }
     }
 
-    /** The keys that an order may still erase, and those that it only reports, because a pass has found a row for them. */
-    record Scope(Predicate<String> erasable, Predicate<String> spared) {}
+    /**
+     * The keys that an order may still erase, and those that it only reports, because a pass has found a row for them.
+     *
+     * @param begun the erasable keys whose files count as older than the order. Only orders from before the note of {@link
+     *     io.keplerfs.inner.OutboxNote.PutTime} have any
+     */
+    record Scope(Predicate<String> erasable, Predicate<String> spared, Predicate<String> begun) {}
 
     /** @throws IllegalArgumentException if the target is not below the path */
     static ErasureOrder store(SweepSettings settings, String target, Instant now) throws KeplerException {
@@ -191,9 +198,10 @@ record ErasureOrder(FileInfo file) {
      *
      * @param spared some of the keys
      */
-    void narrowTo(SweepSettings settings, Collection<String> keys, Set<String> spared) throws KeplerException {
+    void narrowTo(SweepSettings settings, Collection<String> keys, Set<String> spared, Predicate<String> begun)
+            throws KeplerException {
         List<String> marked = keys.stream()
-                .map(key -> spared.contains(key) ? MARK_OF_SPARED + key : key)
+                .map(key -> spared.contains(key) ? MARK_OF_SPARED + key : begun.test(key) ? MARK_OF_BEGUN + key : key)
                 .toList();
         byte[] content = KeysInUse.of(marked).toPieces(keys.size()).get(0);
         try {
@@ -226,13 +234,14 @@ record ErasureOrder(FileInfo file) {
     /** Reads which keys the order still covers. */
     Scope loadScope(SweepSettings settings) throws KeplerException {
         if (!isNarrowed()) {
-            return new Scope(this::names, key -> false);
+            return new Scope(this::names, key -> false, key -> false);
         }
         try {
             KeysInUse left = KeysInUse.ofPiece(trash(settings).get(file.key()));
-            return new Scope(left::contains, key -> left.contains(MARK_OF_SPARED + key));
+            Predicate<String> begun = key -> left.contains(MARK_OF_BEGUN + key);
+            return new Scope(begun.or(left::contains), key -> left.contains(MARK_OF_SPARED + key), begun);
         } catch (NotFoundException completed) {
-            return new Scope(key -> false, key -> false);
+            return new Scope(key -> false, key -> false, key -> false);
         }
     }
 

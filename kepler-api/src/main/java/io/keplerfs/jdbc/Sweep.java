@@ -431,9 +431,9 @@ final class Sweep {
     /** A reservation is no file. A sweep has left it when it died, or is so late that its move may fail. */
     private void walkTrash(Predicate<FileInfo> chosen, Batch action) throws KeplerException, InterruptedException {
         try {
-            walk(places.trash, entry -> UploadTrash.isReservation(entry) || chosen.test(entry), batch -> {
+            walk(places.trash, entry -> TrashEntry.isReservation(entry) || chosen.test(entry), batch -> {
                 Map<Boolean, List<FileInfo>> byReservation =
-                        batch.stream().collect(Collectors.partitioningBy(UploadTrash::isReservation));
+                        batch.stream().collect(Collectors.partitioningBy(TrashEntry::isReservation));
                 var unused =
                         places.erase(kind == Kind.DRY_RUN ? List.of() : byReservation.getOrDefault(true, List.of()));
                 action.run(byReservation.getOrDefault(false, List.of()));

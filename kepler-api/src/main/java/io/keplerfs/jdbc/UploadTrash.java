@@ -54,15 +54,14 @@ import java.util.function.Predicate;
  *
  * <p>A node also removes the entry after a delete of the file that names no version. So every delete of a sweep must name one. Where there
  * is no entry yet, the sweep puts an empty <i>reservation</i> before it finds the version current, and its copy replaces only that. So a
- * delete that races with a move either removes the copy, or makes it fail. Anybody may remove a reservation.
+ * delete that races with a move either removes the copy, or makes it fail. Anybody may remove a reservation. Any other removal of a file
+ * first {@linkplain TrashEntry marks} the entry, which makes the copy fail too.
  */
 final class UploadTrash {
     /** Learns what could not be done to a file, and why. */
     interface Failures {
         void add(String action, String key, Exception cause);
     }
-
-    private static final String RESERVATION = "reserved-by-sweep";
 
     static final String BROUGHT_BACK = "brought back";
     private static final String MOVED = "moved to the trash";
@@ -121,7 +120,7 @@ final class UploadTrash {
             FileInfo entry = entries.get(file.key());
             if (entry != null && current.get(i).filter(now -> isSame(now, file)).isPresent()) {
                 unchanged.add(file);
-                Copy copy = new Copy(Piece.of(file), file.key(), PutOptions.ifMatch(entry.etag()));
+                Copy copy = new Copy(Piece.of(file), file.key(), ifUnchanged(entry));
                 copies.add(
                         millis.isEmpty()
                                 ? copy
@@ -134,9 +133,14 @@ final class UploadTrash {
         List<FileInfo> copied = succeeded(unchanged, outcomes, MOVED);
         copied.forEach(file -> entries.remove(file.key()));
         var unused = erase(
-                entries.values().stream().filter(UploadTrash::isReservation).toList());
+                entries.values().stream().filter(TrashEntry::isReservation).toList());
         requireTrueDates(copied, began);
         return deleteIfSame(copied);
+    }
+
+    private static PutOptions ifUnchanged(FileInfo entry) {
+        return PutOptions.ifMatch(entry.etag())
+                .withIfTag(Trait.SameNotes.apartFromS3(entry.notes()).tag());
     }
 
     /** Empty behind a wrapper of the application. */
@@ -171,7 +175,7 @@ final class UploadTrash {
 
     /** Returns the entry of each key, or a new reservation. A key for which that has failed is missing. */
     private Map<String, FileInfo> reserve(List<FileInfo> listed) throws KeplerException {
-        PutOptions options = PutOptions.ifAbsent().withNotes(Notes.NONE.with(RESERVATION, "true"));
+        PutOptions options = PutOptions.ifAbsent().withNotes(TrashEntry.OF_RESERVATION);
         List<Optional<FileInfo>> found = find(trash, listed);
         List<CompletableFuture<FileInfo>> answers = new ArrayList<>();
         for (int i = 0; i < listed.size(); i++) {
@@ -191,10 +195,6 @@ final class UploadTrash {
             }
         }
         return entries;
-    }
-
-    static boolean isReservation(FileInfo entry) {
-        return entry.sizeBytes() == 0 && entry.notes().pairs().containsKey(RESERVATION);
     }
 
     /** A file that is refused although it looks unchanged has notes that this caller may not see. So the second attempt leaves those out. */
@@ -262,7 +262,9 @@ final class UploadTrash {
                     var unused = trash.annotate(
                             entry.key(),
                             Optional.of(entry.version()),
-                            notes -> TrashEntry.superseded(entry.version(), notes));
+                            notes -> TrashEntry.isSuperseded(entry.version(), notes)
+                                    ? notes
+                                    : TrashEntry.superseded(entry.version(), notes, file.version()));
                 } catch (KeplerException failure) {
                     var unused = succeeded(List.of(entry), List.of(Optional.of(failure)), "marked as replaced");
                 }

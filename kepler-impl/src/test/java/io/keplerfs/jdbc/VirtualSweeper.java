@@ -6,6 +6,7 @@ import io.keplerfs.inner.SweptPath;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Collection;
+import java.util.List;
 import java.util.Optional;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
@@ -113,6 +114,11 @@ public final class VirtualSweeper {
 
     public SweepReport confirm() throws KeplerException, InterruptedException {
         return schedule.sweepNow(Sweep.Kind.CONFIRMED);
+    }
+
+    /** The content of a narrowed erasure order with these keys. */
+    public static byte[] storedKeys(List<String> keys) {
+        return KeysInUse.of(keys).toPieces(keys.size()).get(0);
     }
 
     public Optional<SweepReport> lastSweep() {

@@ -387,7 +387,7 @@ public record FileCommitter(
             RegisterKey copy = trash.registerOf(swept.trash(), key);
             call.alsoChanges(swept.trash(), key);
             if (trash.settings().notes().containsKey(S3Notes.POLICY)) {
-                return existed ? trashEntries.mark(copy, call.deadline) : completedFuture(false);
+                return existed ? trashEntries.mark(copy, version, call.deadline) : completedFuture(false);
             }
             DeleteOptions plain = DeleteOptions.defaults()
                     .withDurability(trash.keepsVersions() ? Durability.QUORUM : options.durability());

@@ -113,7 +113,7 @@ public final class FileJoiner {
             String bucket, String key, List<Piece> pieces, PutOptions options, CallContext call) {
         return pieces.size() == 1
                 ? find(pieces.get(0), call.left())
-                        .thenCompose(source -> unlessOutdated(source, options, call))
+                        .thenCompose(source -> unlessOutdated(source, options))
                         .thenCompose(source -> isMoveReleased(key, source, options)
                                 ? put.committer().refuse(bucket, key, options, call, givenUp(source))
                                 : copy(
@@ -130,14 +130,11 @@ public final class FileJoiner {
     }
 
     /** A sweep of uploads skips a file that it does not find. */
-    private CompletableFuture<StoredRange> unlessOutdated(StoredRange source, PutOptions options, CallContext call) {
-        return put.committer()
-                .trashEntries()
-                .isOutdatedCopy(source, options.version().orElseThrow(), call.left())
-                .thenCompose(isOutdated -> isOutdated
-                        ? failedFuture(new NotFoundException(ManifestCommitter.name(source.register())
-                                + " was replaced by a later file after the sweep had read it"))
-                        : completedFuture(source));
+    private static CompletableFuture<StoredRange> unlessOutdated(StoredRange source, PutOptions options) {
+        return TrashEntries.isOutdatedReturn(source, options.version().orElseThrow())
+                ? failedFuture(new NotFoundException(ManifestCommitter.name(source.register())
+                        + " was replaced by a later file after the sweep had read it"))
+                : completedFuture(source);
     }
 
     /** Copies a version that this node has just claimed for a move, and will delete. */

@@ -4,6 +4,7 @@ import static java.util.concurrent.CompletableFuture.completedFuture;
 import static java.util.concurrent.CompletableFuture.failedFuture;
 
 import io.keplerfs.NotFoundException;
+import io.keplerfs.Notes;
 import io.keplerfs.PreconditionFailedException;
 import io.keplerfs.UnavailableException;
 import io.keplerfs.Waiting;
@@ -29,7 +30,6 @@ import io.keplerfs.values.VersionId;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
-import java.util.function.Function;
 
 /**
  * Keeps a reused key from getting its former file out of the trash of uploads. A sweep brings an entry back if its key has no file, and
@@ -37,6 +37,11 @@ import java.util.function.Function;
  * superseded}. Thread-safe.
  */
 public record TrashEntries(Views views, BucketCatalog buckets, CurrentVersionReader versions, FileEdits edits) {
+    private interface LaterFile {
+        /** Completes with the version that supersedes this entry of a trash, if there is one. */
+        CompletableFuture<Optional<VersionId>> find(RegisterKey register, StoredVersion entry);
+    }
+
     /** @param asksOwners see {@link BucketCatalog#findRare} */
     CompletableFuture<Optional<BucketRecord>> findTrash(String bucket, boolean asksOwners, Duration timeout) {
         return buckets.findRare(new UploadPath(bucket, "").trash(), asksOwners, timeout)
@@ -61,15 +66,15 @@ public record TrashEntries(Views views, BucketCatalog buckets, CurrentVersionRea
         if (!swept.covers(file.key()) || UploadPath.isTrash(swept.bucket())) {
             return completedFuture(false);
         }
-        Function<StoredVersion, CompletableFuture<Boolean>> isSuperseded =
-                entry -> versions.newest(file, deadline.left())
-                        .thenApply(value -> StoredVersion.current(value)
-                                .filter(current -> TrashEntry.isSupersededBy(
+        LaterFile later = (register, entry) -> versions.newest(file, deadline.left())
+                .thenApply(value -> StoredVersion.current(value)
+                        .filter(current -> TrashEntry.isReservation(entry.info(register))
+                                || TrashEntry.isSupersededBy(
                                         entry.id(), millisOf(entry), current.id(), millisOf(current)))
-                                .isPresent());
+                        .map(StoredVersion::id));
         return findTrash(swept.bucket(), views.isOutside(), deadline.left())
                 .thenCompose(found -> found.map(
-                                trash -> markIf(trash.registerOf(swept.trash(), file.key()), isSuperseded, deadline))
+                                trash -> markIf(trash.registerOf(swept.trash(), file.key()), later, deadline))
                         .orElseGet(() -> completedFuture(false)))
                 .exceptionallyCompose(thrown -> Waiting.unwrap(thrown) instanceof NotFoundException
                         ? completedFuture(false)
@@ -82,39 +87,37 @@ public record TrashEntries(Views views, BucketCatalog buckets, CurrentVersionRea
     }
 
     /** Marks whichever entry this register of a trash has. */
-    CompletableFuture<Boolean> mark(RegisterKey register, Deadline deadline) {
-        return markIf(register, entry -> completedFuture(true), deadline);
+    CompletableFuture<Boolean> mark(RegisterKey register, VersionId delete, Deadline deadline) {
+        return markIf(register, (any, entry) -> completedFuture(Optional.of(delete)), deadline);
     }
 
-    private CompletableFuture<Boolean> markIf(
-            RegisterKey register, Function<StoredVersion, CompletableFuture<Boolean>> isSuperseded, Deadline deadline) {
+    private CompletableFuture<Boolean> markIf(RegisterKey register, LaterFile later, Deadline deadline) {
         return versions.newest(register, deadline.left()).thenCompose(read -> {
             StoredVersion entry = StoredVersion.current(read).orElse(null);
-            if (entry == null
-                    || TrashEntry.isSuperseded(entry.id(), entry.manifest().notes())) {
-                return completedFuture(entry != null);
+            if (entry == null) {
+                return completedFuture(false);
             }
-            return isSuperseded
-                    .apply(entry)
-                    .thenCompose(isDue -> isDue ? writeMark(register, read, entry, deadline) : completedFuture(false))
+            Notes notes = entry.manifest().notes();
+            return later.find(register, entry)
+                    .thenApply(file -> file.map(id -> TrashEntry.superseded(entry.id(), notes, id))
+                            .orElse(notes))
+                    .thenCompose(due -> due.equals(notes)
+                            ? completedFuture(TrashEntry.isSuperseded(entry.id(), notes))
+                            : writeMark(register, read, due, deadline))
                     .exceptionallyCompose(thrown ->
                             Waiting.unwrap(thrown) instanceof PreconditionFailedException && !deadline.isOver()
-                                    ? markIf(register, isSuperseded, deadline)
+                                    ? markIf(register, later, deadline)
                                     : failedFuture(thrown));
         });
     }
 
     private CompletableFuture<Boolean> writeMark(
-            RegisterKey register, RegisterValue read, StoredVersion entry, Deadline deadline) {
+            RegisterKey register, RegisterValue read, Notes marked, Deadline deadline) {
         return edits.history()
                 .committer
                 .newId()
                 .thenCompose(write -> edits.changeNotesAfter(
-                        register,
-                        read,
-                        write,
-                        TrashEntry.superseded(entry.id(), entry.manifest().notes()),
-                        Terms.quorum(Patience.ENDLESS, deadline.left())))
+                        register, read, write, marked, Terms.quorum(Patience.ENDLESS, deadline.left())))
                 .thenApply(written -> true);
     }
 
@@ -124,19 +127,9 @@ public record TrashEntries(Views views, BucketCatalog buckets, CurrentVersionRea
                 .map(WriteTime::clusterMillis);
     }
 
-    /**
-     * Whether this is the copy of a sweep, into the trash or out of it, whose key has had a later file since the sweep has looked. Any other
-     * copy may have such a source.
-     */
-    CompletableFuture<Boolean> isOutdatedCopy(StoredRange source, VersionId copy, Duration timeout) {
-        if (buckets.known(source.register().bucket()).keepsVersions() && TrashEntry.isCopyOf(copy, source.version())) {
-            return versions.newest(source.register(), timeout)
-                    .thenApply(value -> StoredVersion.current(value)
-                            .filter(current -> current.id().equals(source.version()))
-                            .isEmpty());
-        }
-        return completedFuture(
-                TrashEntry.isSuperseded(source.version(), source.manifest().notes())
-                        && StateDate.isCopyOf(copy, source.version()));
+    /** Whether this is the copy by which a sweep brings an entry back, although its key has had a later file since the sweep has looked. */
+    static boolean isOutdatedReturn(StoredRange source, VersionId copy) {
+        return TrashEntry.isSuperseded(source.version(), source.manifest().notes())
+                && StateDate.isCopyOf(copy, source.version());
     }
 }

@@ -29,6 +29,7 @@ import io.keplerfs.inner.InnerBucket;
 import io.keplerfs.inner.OutboxNote;
 import io.keplerfs.inner.PathChange;
 import io.keplerfs.inner.SweptPath;
+import io.keplerfs.inner.TrashEntry;
 import io.keplerfs.inner.UploadPath;
 import io.keplerfs.inner.Variants;
 import io.keplerfs.jdbc.SweepReport;
@@ -757,6 +758,55 @@ class SweepStoriesTest {
         throw new AssertionError("the erasure stays open");
     }
 
+    /** A node of 0.1.0-M8 leaves the note of the upload on the file. */
+    @Test
+    void anErasureLeavesTheLaterCopyOfAFileThatHasTheNoteOfItsOutbox() {
+        oldRows("4/photo");
+        PutOptions ofOutbox = PutOptions.defaults().withNotes(Notes.NONE.with(OutboxNote.NAME, "table"));
+        FileInfo relayed = call(() -> files.put("template", new byte[1], ofOutbox));
+        name("other");
+        end(call(() -> sweeper.orderErasure("documents/4/")), true);
+        world.pass(ofSeconds(1));
+        call(() -> files.join("documents/4/copy", List.of(Piece.of(relayed)), PutOptions.defaults()));
+
+        call(sweeper::carryOutErasures);
+
+        assertThat(secondPass().openErasures()).isZero();
+        assertThat(in(files)).containsExactly("4/copy", "other");
+    }
+
+    /** The commit 83da6b772 marks the key in the order, and completes the upload without the time of its put. */
+    @Test
+    void anErasureTakesTheFileOfAKeyThatItsOrderMarksAsBegun() {
+        keepVersionsAndHolds();
+        oldRows("4/photo");
+        name("other");
+        end(call(() -> sweeper.orderErasure("documents/4/")), true);
+        call(() -> {
+            FileInfo order = trash.stream(UploadPath.STATES)
+                    .filter(file -> file.key().contains("/erase/"))
+                    .findAny()
+                    .orElseThrow();
+            byte[] keys =
+                    VirtualSweeper.storedKeys(List.of("documents/4/photo", "\1documents/4/late", "documents/4/gone"));
+            return trash.put(
+                    order.key(),
+                    keys,
+                    PutOptions.defaults().withNotes(order.notes().with("spared", "0")));
+        });
+        world.pass(ofSeconds(1));
+        FileInfo late = call(() -> files.put("documents/4/late", new byte[1]));
+        call(() -> files.annotate(late.key(), Optional.empty(), notes -> notes.withHold(Hold.NONE.withLegal(true))));
+
+        assertThat(secondPass().heldKeys()).containsExactly(late.key());
+        call(() -> files.annotate(late.key(), Optional.empty(), notes -> notes.withHold(Hold.NONE)));
+        call(sweeper::sweep);
+
+        assertThat(secondPass().openErasures()).isZero();
+        assertThat(in(files)).containsExactly("other");
+        assertThat(in(trash)).isEmpty();
+    }
+
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
     void aFileThatReturnsJustBeforeItsEntryIsErasedGoesToo(boolean erasureStopsThere) {
@@ -930,6 +980,27 @@ class SweepStoriesTest {
             call(() -> removeByEtag(files.find("documents/unused").orElseThrow()));
         }
 
+        assertThatNoFormerFileReturns();
+    }
+
+    /** The entry that the copy would replace has its mark already. */
+    @Test
+    void aKeyThatIsReusedDuringItsSecondMoveDoesNotGetAFormerFile() {
+        keepVersionsAndHolds();
+        oneFileLosesItsRow();
+        call(sweeper::sweep);
+        call(this::reuseKey);
+        name("used", "unused");
+        call(sweeper::sweep);
+        name("used");
+        world.pass(AFTER.plusSeconds(1));
+        assertThat(call(() -> trash.find("documents/unused")).filter(TrashEntry::isSuperseded))
+                .isPresent();
+
+        before.put("copyBatchAsync", () -> removeByEtag(reuseKey()));
+        call(sweeper::sweep);
+
+        assertThat(before).isEmpty();
         assertThatNoFormerFileReturns();
     }
 
