@@ -27,7 +27,7 @@ import org.springframework.core.io.Resource;
  * the move under {@code moves}. It needs spring-jdbc. See docs/java/attachments.md#moving-existing-files.
  */
 public final class FileMove {
-    /** Finds the old content of a row. It runs on a thread of KeplerFS, outside any transaction, and many times for each row. */
+    /** Finds the old content of a row. It runs on a thread of KeplerFS, outside any transaction, and many times for each row. One of these times the row is locked, so it must not write or lock that. */
     @FunctionalInterface
     public interface Source {
         /**

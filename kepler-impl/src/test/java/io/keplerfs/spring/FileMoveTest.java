@@ -14,10 +14,13 @@ import io.keplerfs.KeplerNode;
 import io.keplerfs.KeplerOptions;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.sql.Connection;
+import java.sql.Statement;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -43,6 +46,7 @@ import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.jdbc.datasource.DriverManagerDataSource;
 import org.springframework.test.context.TestContext;
 import org.springframework.test.context.TestContextManager;
+import org.springframework.transaction.support.TransactionSynchronizationManager;
 
 /** Moves the files of three rows into a node in memory. {@link FileMoveIT} has several processes. */
 @Tag("long")
@@ -50,7 +54,7 @@ class FileMoveTest {
     private static final FileMove.Source FOUR_BYTES = row -> new ByteArrayResource(new byte[4]);
 
     private final DataSource database =
-            new DriverManagerDataSource("jdbc:h2:mem:" + UUID.randomUUID() + ";DB_CLOSE_DELAY=-1");
+            new DriverManagerDataSource("jdbc:h2:mem:" + UUID.randomUUID() + ";DB_CLOSE_DELAY=-1;LOCK_TIMEOUT=60000");
     private final JdbcTemplate sql = new JdbcTemplate(database);
     private final InMemoryNetwork network = InMemoryNetwork.create();
 
@@ -175,14 +179,15 @@ class FileMoveTest {
         FileMove.Source racing = row -> {
             Resource old = column.open(row);
             if (reads.incrementAndGet() == 3) {
-                sql.update("UPDATE pet SET old = 'bbbb' WHERE id = 1");
+                // The move has locked this row, so the write lands right after its key.
+                CompletableFuture.runAsync(() -> sql.update("UPDATE pet SET old = 'bbbb' WHERE id = 1"));
                 sql.update("UPDATE pet SET name = 'c.txt' WHERE id = 3");
             }
             return old;
         };
 
         application(move(database, racing)).run(context -> {
-            awaitHealth(context, "state=done", "checkedAt=");
+            awaitHealth(context, "state=done", "moved=4", "checkedAt=");
             assertThat(contents(context)).containsExactly("bbbb", "aaaa", "aaaa");
             assertThat(keysOfRows().get(2)).endsWith(".txt");
 
@@ -265,6 +270,38 @@ class FileMoveTest {
 
             assertThat(storedKeys(context)).isEmpty();
         });
+    }
+
+    @Test
+    void aFileWhoseRemovalCommitsWhileTheMoveWaitsForItsRowGetsNoKey() throws Exception {
+        FileMove move = move(database, oldColumn());
+        try (Connection user = database.getConnection();
+                Statement removal = user.createStatement()) {
+            user.setAutoCommit(false);
+            removal.execute("UPDATE pet SET photo = NULL, old = NULL WHERE id = 1");
+
+            application(move).run(context -> {
+                String waiting = "SELECT COUNT(*) FROM information_schema.sessions WHERE blocker_id IS NOT NULL";
+                await().until(() -> sql.queryForObject(waiting, Integer.class) > 0);
+                user.commit();
+                awaitHealth(context, "state=done", "moved=2", "conflicts=0");
+
+                assertThat(storedKeys(context)).hasSize(2).containsExactlyInAnyOrderElementsOf(keysOfRows());
+            });
+        }
+    }
+
+    @Test
+    void theFunctionNeverRunsInATransaction() {
+        AtomicBoolean hasSeenOne = new AtomicBoolean();
+        FileMove.Source watching = row -> {
+            hasSeenOne.compareAndSet(false, TransactionSynchronizationManager.hasResource(database));
+            return FOUR_BYTES.open(row);
+        };
+
+        application(move(database, watching)).run(context -> awaitHealth(context, "state=done", "moved=3"));
+
+        assertThat(hasSeenOne).isFalse();
     }
 
     @Test

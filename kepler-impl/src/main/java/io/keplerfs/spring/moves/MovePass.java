@@ -197,7 +197,7 @@ final class MovePass {
                 throw new IOException("its content has " + stored.sizeBytes() + " bytes instead of " + size);
             }
             mayHaveRow.set(
-                    isSame && stillHas(row, hash) && table.setKey(row, stored.key(), () -> mayHaveRow.set(true)));
+                    isSame && table.setKey(row, stored.key(), () -> stillHas(row, hash), () -> mayHaveRow.set(true)));
         } finally {
             if (!mayHaveRow.get()) {
                 discard(stored);

@@ -1,5 +1,6 @@
 package io.keplerfs.spring.moves;
 
+import com.google.common.util.concurrent.UncheckedExecutionException;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.util.ArrayList;
@@ -7,14 +8,19 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.StringJoiner;
+import java.util.concurrent.Callable;
 import java.util.function.Supplier;
 import org.springframework.dao.ConcurrencyFailureException;
 import org.springframework.dao.InvalidDataAccessApiUsageException;
+import org.springframework.jdbc.core.ArgumentPreparedStatementSetter;
 import org.springframework.jdbc.core.ColumnMapRowMapper;
 import org.springframework.jdbc.core.ConnectionCallback;
 import org.springframework.jdbc.core.JdbcTemplate;
+import org.springframework.jdbc.core.PreparedStatementCallback;
 import org.springframework.jdbc.datasource.DataSourceTransactionManager;
 import org.springframework.jdbc.support.JdbcUtils;
+import org.springframework.transaction.TransactionDefinition;
+import org.springframework.transaction.support.DefaultTransactionDefinition;
 import org.springframework.transaction.support.TransactionTemplate;
 
 /** Writes and runs the statements of a move. It holds no connection while a file is stored. Confined to the thread of its move. */
@@ -26,10 +32,17 @@ final class MoveTable {
 
     private final MovePlan plan;
     private final TransactionTemplate transactions;
+    private final TransactionTemplate withoutTransaction;
 
     MoveTable(MovePlan plan) {
         this.plan = plan;
-        this.transactions = new TransactionTemplate(new DataSourceTransactionManager(plan.database()));
+        DataSourceTransactionManager manager = new DataSourceTransactionManager(plan.database());
+        // Otherwise a statement of the application's function would keep its connection until the function has
+        // returned.
+        manager.setTransactionSynchronization(DataSourceTransactionManager.SYNCHRONIZATION_ON_ACTUAL_TRANSACTION);
+        this.transactions = new TransactionTemplate(manager);
+        this.withoutTransaction = new TransactionTemplate(
+                manager, new DefaultTransactionDefinition(TransactionDefinition.PROPAGATION_NOT_SUPPORTED));
     }
 
     private JdbcTemplate statements() {
@@ -46,13 +59,16 @@ final class MoveTable {
     /** Runs a transaction in which row-level security fails a statement, instead of hiding rows from it. */
     private <T> T withAllRows(Supplier<T> work) {
         return Objects.requireNonNull(transactions.execute(status -> {
-            ConnectionCallback<String> product =
-                    connection -> connection.getMetaData().getDatabaseProductName();
-            if ("PostgreSQL".equals(statements().execute(product))) {
+            if (product().equals("PostgreSQL")) {
                 statements().execute("SET LOCAL row_security = off");
             }
             return work.get();
         }));
+    }
+
+    private String product() {
+        ConnectionCallback<String> name = connection -> connection.getMetaData().getDatabaseProductName();
+        return Objects.requireNonNull(statements().execute(name));
     }
 
     private String select() {
@@ -108,39 +124,83 @@ final class MoveTable {
     /**
      * Replaces the key that a row had when it was read. Returns false if it has another one now, or has gone.
      *
+     * @param stillHasContent runs while the row is locked, but outside the transaction. Nothing changes if it returns false
      * @param beforeCommit after any failure that comes before it, no row has the key
      * @throws ConcurrencyFailureException if the columns that have led to the old content have changed
      */
-    boolean setKey(MoveRow row, String key, Runnable beforeCommit) {
+    boolean setKey(MoveRow row, String key, Callable<Boolean> stillHasContent, Runnable beforeCommit) throws Exception {
+        try {
+            return withAllRows(() -> {
+                lock(row);
+                MoveRow now = readAgain(row).orElse(null);
+                if (now == null || !Objects.equals(now.key(), row.key())) {
+                    return false;
+                } else if (!now.otherColumns().equals(row.otherColumns())) {
+                    throw new ConcurrencyFailureException("its columns " + plan.columns() + " have changed meanwhile");
+                }
+                boolean isSet = outside(stillHasContent) && update(row, key);
+                beforeCommit.run();
+                return isSet;
+            });
+        } catch (UncheckedExecutionException failed) {
+            throw failed.getCause() instanceof Exception cause ? cause : failed;
+        }
+    }
+
+    /** Waits for an open change of the row, and keeps further ones out. Other connections can still read it. */
+    private void lock(MoveRow row) {
+        String select = "SELECT " + plan.keyColumn() + " FROM " + plan.table();
+        String sql = switch (product()) {
+            case "SQLite" ->
+                "UPDATE " + plan.table() + " SET " + plan.keyColumn() + " = " + plan.keyColumn() + whereId();
+            case "Microsoft SQL Server" -> select + " WITH (UPDLOCK)" + whereId();
+            default -> select + whereId() + " FOR UPDATE";
+        };
+        PreparedStatementCallback<Boolean> run = statement -> {
+            new ArgumentPreparedStatementSetter(row.ids().toArray()).setValues(statement);
+            return statement.execute() && statement.getResultSet().next();
+        };
+        var unused = statements().execute(sql, run);
+    }
+
+    /** The application's function may begin a transaction of JPA, which cannot run within one of plain JDBC. */
+    private boolean outside(Callable<Boolean> check) {
+        return Objects.requireNonNull(withoutTransaction.execute(status -> {
+            try {
+                return check.call();
+            } catch (Exception failed) {
+                throw new UncheckedExecutionException(failed);
+            }
+        }));
+    }
+
+    private String whereId() {
+        return " WHERE " + String.join(" = ? AND ", plan.ids()) + " = ?";
+    }
+
+    private Optional<MoveRow> readAgain(MoveRow row) {
+        List<MoveRow> rows =
+                statements().query(select() + whereId(), this::read, row.ids().toArray());
+        if (rows.size() > 1) {
+            throw wrongId();
+        }
+        return rows.stream().findAny();
+    }
+
+    /** A database that is not strict cuts a long text off without an error. */
+    private boolean update(MoveRow row, String key) {
         List<Object> parameters = new ArrayList<>();
         parameters.add(key);
         parameters.addAll(row.ids());
         Optional.ofNullable(row.key()).ifPresent(parameters::add);
-        String update = "UPDATE " + plan.table() + " SET " + plan.keyColumn() + " = ? WHERE "
-                + String.join(" = ? AND ", plan.ids()) + " = ? AND " + plan.keyColumn()
-                + (row.key() == null ? " IS NULL" : " = ?");
-        return withAllRows(() -> {
-            int changed = statements().update(update, parameters.toArray());
-            if (changed > 1) {
-                throw wrongId();
-            } else if (changed == 1) {
-                checkUpdated(row, key);
-            }
-            beforeCommit.run();
-            return changed == 1;
-        });
-    }
-
-    /** The update has locked the row. A database that is not strict cuts a long text off without an error. */
-    private void checkUpdated(MoveRow before, String key) {
-        String query = select() + " WHERE " + String.join(" = ? AND ", plan.ids()) + " = ?";
-        MoveRow now = Objects.requireNonNull(
-                statements().queryForObject(query, this::read, before.ids().toArray()));
-        if (!key.equals(now.key())) {
+        String update = "UPDATE " + plan.table() + " SET " + plan.keyColumn() + " = ?" + whereId() + " AND "
+                + plan.keyColumn() + (row.key() == null ? " IS NULL" : " = ?");
+        if (statements().update(update, parameters.toArray()) == 0) {
+            return false;
+        } else if (readAgain(row).filter(now -> key.equals(now.key())).isEmpty()) {
             throw new InvalidDataAccessApiUsageException(
                     "the column " + plan.keyColumn() + " does not keep a key as it is. Make it a VARCHAR(255)");
-        } else if (!now.otherColumns().equals(before.otherColumns())) {
-            throw new ConcurrencyFailureException("its columns " + plan.columns() + " have changed meanwhile");
         }
+        return true;
     }
 }
