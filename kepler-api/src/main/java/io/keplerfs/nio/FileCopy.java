@@ -34,6 +34,7 @@ import java.nio.file.AtomicMoveNotSupportedException;
 import java.nio.file.CopyOption;
 import java.nio.file.FileAlreadyExistsException;
 import java.nio.file.FileSystemException;
+import java.nio.file.NoSuchFileException;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -368,7 +369,21 @@ record FileCopy(Entry source, BucketPath target, boolean replace, Kind kind) {
     }
 
     private Moved copyFile(PutOptions options) throws IOException {
-        FileInfo version = source.stored().orElseThrow();
+        Optional<Moved> first = tryCopy(source.stored().orElseThrow(), options);
+        return first.isPresent()
+                ? first.get()
+                : target.getFileSystem().repeats().untilWon(target, () -> tryCopy(currentSource(), options));
+    }
+
+    private FileInfo currentSource() throws IOException {
+        return source.path()
+                .bucket()
+                .find(source.path().key())
+                .orElseThrow(() -> new NoSuchFileException(source.path().toString(), null, "it was deleted before its copy"));
+    }
+
+    /** Empty if the source has changed since its lookup. Sending its bytes would then drop its encryption for no reason. */
+    private Optional<Moved> tryCopy(FileInfo version, PutOptions options) throws IOException {
         Notes wanted = notesOfCopy(version);
         boolean inherits = wanted.equals(version.notes());
         Optional<Notes> own =
@@ -384,13 +399,17 @@ record FileCopy(Entry source, BucketPath target, boolean replace, Kind kind) {
                             described,
                             attempt -> target.bucket().join(target.key(), List.of(Piece.of(version)), attempt));
         } catch (NotFoundException | ForbiddenException outOfReach) {
-            // The source is in another cluster, needs another access key, or has changed since the lookup.
-            return Interrupts.repeated(UnavailableException.class, () -> copyBytes(options));
+            if (outOfReach instanceof NotFoundException
+                    && !currentSource().version().equals(version.version())) {
+                return Optional.empty();
+            }
+            // The source is in another cluster, or needs another access key.
+            return Optional.of(Interrupts.repeated(UnavailableException.class, () -> copyBytes(options)));
         }
         if (!inherits && own.isEmpty()) {
             correctAttributes(copy, version);
         }
-        return new Moved(version.version(), copy.version());
+        return Optional.of(new Moved(version.version(), copy.version()));
     }
 
     /** For a copy that has inherited the notes of its original. */
@@ -413,7 +432,8 @@ record FileCopy(Entry source, BucketPath target, boolean replace, Kind kind) {
     private Moved copyBytes(PutOptions options) throws IOException {
         try (FileStream content = openSource()) {
             FileInfo version = content.info();
-            PutOptions described = alike(options, version).withNotes(attributesOfCopy(version));
+            PutOptions described = alike(options, version)
+                    .withNotes(FileNotes.forSentCopy(MoveClaim.forCopyOf(version.version(), notesOfCopy(version))));
             return new Moved(
                     version.version(),
                     target.bucket().put(target.key(), content, described).version());

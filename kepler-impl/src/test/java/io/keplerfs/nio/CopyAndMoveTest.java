@@ -4,8 +4,10 @@ import static java.nio.file.StandardCopyOption.REPLACE_EXISTING;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.keplerfs.Bucket;
 import io.keplerfs.FileInfo;
 import io.keplerfs.ForbiddenException;
+import io.keplerfs.Notes;
 import io.keplerfs.PreconditionFailedException;
 import io.keplerfs.PutOptions;
 import io.keplerfs.UnavailableException;
@@ -18,6 +20,7 @@ import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.Map;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
@@ -75,6 +78,37 @@ class CopyAndMoveTest {
 
         assertArrived(Files.move(source, target, REPLACE_EXISTING));
         assertThat(source).doesNotExist();
+    }
+
+    @Test
+    void aMoveIntoAnotherClusterKeepsNotesAndHeaders() throws IOException {
+        Notes notes = Notes.NONE.with("reviewed", "yes").with("s3.content-encoding", "gzip");
+        FILES.bucket.put("a", CONTENT, DESCRIBED.withNotes(notes));
+
+        assertArrived(Files.move(FILES.path("a"), OTHER_CLUSTER.path("b")));
+
+        assertThat(OTHER_CLUSTER.bucket.find("b").orElseThrow().notes().pairs()).containsAllEntriesOf(notes.pairs());
+    }
+
+    @Test
+    void aCopyStaysEncryptedAlthoughItsSourceIsReplacedMeanwhile() throws IOException {
+        Bucket secret = TestFiles.create(FILES.node.cluster(), "secret", 2);
+        secret.put("a", new byte[1]);
+        Bucket plain = FILES.newBucket();
+        AtomicInteger races = new AtomicInteger(3);
+        Intercepted overtaken = (name, arguments, call) -> {
+            if (name.endsWith("join") && races.getAndDecrement() > 0) {
+                secret.put("a", CONTENT, DESCRIBED);
+            }
+            return call.run();
+        };
+
+        assertArrived(Files.copy(
+                KeplerFileSystems.of(secret).getPath("a"),
+                KeplerFileSystems.of(overtaken.wrap(plain)).getPath("b")));
+
+        assertThat(plain.find("b").orElseThrow().isEncrypted()).isTrue();
+        assertThat(races).hasNegativeValue();
     }
 
     @Test

@@ -107,6 +107,15 @@ public final class FileNotes {
         return isOfS3(notes) ? Optional.empty() : Optional.of(own.withHold(Hold.NONE));
     }
 
+    /** The notes of a copy whose bytes the caller sends. Of those of the S3 endpoint, it keeps the headers and the tags. */
+    public static Notes forSentCopy(Notes notes) {
+        return ofNewContent(only(
+                notes,
+                name -> S3Notes.isOfS3(name)
+                        ? name.equals(S3Notes.TAGS) || S3Notes.OF_HEADERS.containsValue(name)
+                        : AttributeNotes.outlivesChange(name)));
+    }
+
     /** Whether the S3 endpoint may have written or described the file. */
     public static boolean isOfS3(Notes notes) {
         return S3Notes.describeObject(notes.tag(), notes.pairs());
