@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.keplerfs.FileInfo;
 import io.keplerfs.Notes;
+import io.keplerfs.restore.StateDate;
 import io.keplerfs.values.VersionId;
 import io.keplerfs.work.Hashes;
 import java.nio.ByteBuffer;
@@ -31,10 +32,17 @@ public final class TrashEntry {
 
     private TrashEntry() {}
 
-    /** A restore by hand gives an entry a new version, and keeps the mark of its former one. */
+    /**
+     * A restore by hand gives an entry a new version, and keeps the mark of its former one. A mark without a later file may instead have
+     * been inherited by a copy, so it counts only if the id proves a restore.
+     */
     public static boolean isSuperseded(FileInfo entry) {
-        return isSuperseded(entry.version(), entry.notes())
-                || (entry.notes().pairs().containsKey(SUPERSEDED) && !namesOriginal(entry.version()));
+        String mark = entry.notes().pairs().get(SUPERSEDED);
+        return mark != null
+                && (isSuperseded(entry.version(), entry.notes())
+                        || (mark.contains(" ")
+                                ? !namesOriginal(entry.version())
+                                : StateDate.isOfRestored(entry.bucket(), entry.key(), entry.version())));
     }
 
     /** A copy is another file, so it does not get the mark. */

@@ -245,6 +245,13 @@ record ErasureOrder(FileInfo file) {
         }
     }
 
+    /** Whether a pass has spared this key, and the order still reports it. */
+    boolean hasSpared(SweepSettings settings, String key) throws KeplerException {
+        return names(key)
+                && SweepState.number(file.notes(), SPARED) > 0
+                && loadScope(settings).spared().test(key);
+    }
+
     String target() {
         return note(TARGET);
     }

@@ -10,6 +10,7 @@ import io.keplerfs.PreconditionFailedException;
 import io.keplerfs.PutOptions;
 import io.keplerfs.Waiting;
 import io.keplerfs.inner.UploadPath;
+import io.keplerfs.restore.StateDate;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -20,6 +21,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Predicate;
 
 /**
  * Brings files back from the trash so that no erasure misses one. A sweep with older keys may do that at any moment, and die before or
@@ -75,7 +77,7 @@ final class ReturnNotices {
         List<CopyResult> results = places.restore(announced, now);
         List<FileInfo> restored = new ArrayList<>();
         List<FileInfo> needless = new ArrayList<>();
-        List<ErasureOrder> orders = announced.isEmpty() ? List.of() : withFirstPassAhead(beforeReading);
+        List<ErasureOrder> orders = announced.isEmpty() ? List.of() : ErasureOrder.all(settings);
         for (int i = 0; i < announced.size(); i++) {
             FileInfo entry = announced.get(i);
             FileInfo notice = Objects.requireNonNull(notices.get(entry));
@@ -83,7 +85,7 @@ final class ReturnNotices {
             if (failure.isEmpty()) {
                 restored.add(entry);
             }
-            if (failure.isEmpty() && isNamed(notice, orders)) {
+            if (failure.isEmpty() && isNeeded(notice, orders, order -> !hasHadPass(order, beforeReading))) {
                 become(notice, ARRIVED);
             } else if (!(failure.orElse(null) instanceof IndeterminateException)) {
                 needless.add(notice);
@@ -120,16 +122,11 @@ final class ReturnNotices {
         return notices;
     }
 
-    /**
-     * Leaves out the orders of this database that had committed before the reading, and have had a pass. For those, a later row has brought
-     * the file back.
-     */
-    private List<ErasureOrder> withFirstPassAhead(List<ErasureOrder> beforeReading) throws KeplerException {
-        List<ErasureOrder> orders = new ArrayList<>(ErasureOrder.all(settings));
-        orders.removeIf(order -> order.isNarrowed()
+    /** If an order of this database had committed before the reading, and has had a pass, a later row has brought the file back. */
+    private boolean hasHadPass(ErasureOrder order, List<ErasureOrder> beforeReading) {
+        return order.isNarrowed()
                 && beforeReading.stream().anyMatch(order::isSameCommit)
-                && order.isOfDatabase(settings));
-        return orders;
+                && order.isOfDatabase(settings);
     }
 
     /** Call it before an erasure lists any files. */
@@ -144,9 +141,16 @@ final class ReturnNotices {
         }
     }
 
-    /** Whether this version has come back from the trash, with keys that may be older than an open order. */
-    boolean hasReturned(FileInfo file) {
-        return loaded.containsKey(file.etag());
+    /**
+     * Whether this version has come back from the trash, with keys that may be older than an open order. A return that was interrupted before
+     * there were notices has left only its entry.
+     */
+    boolean hasReturned(FileInfo file) throws KeplerException {
+        return loaded.containsKey(file.etag())
+                || places.trash
+                        .find(file.key())
+                        .filter(entry -> StateDate.isCopyOf(file.version(), entry.version()))
+                        .isPresent();
     }
 
     /**
@@ -182,8 +186,14 @@ final class ReturnNotices {
         }
         if (!ended.isEmpty()) {
             List<ErasureOrder> orders = ErasureOrder.all(settings);
-            ended.removeIf(notice -> isNamed(notice, orders));
-            var unused = places.erase(ended);
+            List<FileInfo> needless = new ArrayList<>();
+            for (FileInfo notice : ended) {
+                claim.keep(false);
+                if (!isNeeded(notice, orders, order -> true)) {
+                    needless.add(notice);
+                }
+            }
+            var unused = places.erase(needless);
         }
     }
 
@@ -194,8 +204,16 @@ final class ReturnNotices {
                 .isPresent();
     }
 
-    private static boolean isNamed(FileInfo notice, List<ErasureOrder> orders) {
-        return orders.stream().anyMatch(order -> !order.isInert() && order.names(note(notice, KEY)));
+    /** An order that has spared the file needs the notice too. It would otherwise take the file for a later upload, and end. */
+    private boolean isNeeded(FileInfo notice, List<ErasureOrder> orders, Predicate<ErasureOrder> mayErase)
+            throws KeplerException {
+        String key = note(notice, KEY);
+        for (ErasureOrder order : orders) {
+            if ((order.names(key) && !order.isInert() && mayErase.test(order)) || order.hasSpared(settings, key)) {
+                return true;
+            }
+        }
+        return false;
     }
 
     private void become(FileInfo notice, String state) throws KeplerException {

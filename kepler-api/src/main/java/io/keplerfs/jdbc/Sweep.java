@@ -107,14 +107,16 @@ final class Sweep {
     private final ReturnNotices returns;
     private final List<Erasure> erasures = new ArrayList<>();
     private final SweepTime now;
+    private final OtherPaths others;
     private final Instant began;
     private final boolean isTrusted;
     private boolean keepsLedger;
     private long filesInUse;
     private long expired;
+    private Optional<UploadPath> abandoned = Optional.empty();
 
     /** @param now judges the ages of files, and must not be later than the reading of the keys */
-    Sweep(SweepSettings settings, SweepClock clock, Kind kind, Claim claim, SweepTime now) {
+    Sweep(SweepSettings settings, SweepClock clock, Kind kind, Claim claim, SweepTime now, OtherPaths others) {
         this.settings = settings;
         this.path = settings.path();
         this.clock = clock;
@@ -123,6 +125,7 @@ final class Sweep {
         this.places = new UploadTrash(settings.cluster(), path, tally::fail);
         this.returns = new ReturnNotices(settings, tally::fail, now);
         this.now = now;
+        this.others = others;
         this.began = clock.now();
         this.isTrusted = kind == Kind.CONFIRMED || settings.trustsKeys();
     }
@@ -173,6 +176,11 @@ final class Sweep {
             }
             if (kind.isWholeSweep() && kind != Kind.DRY_RUN) {
                 removeOutdatedVariants();
+            }
+            if (kind.isWholeSweep() && tally.failures() == 0) {
+                (abandoned.isPresent() ? abandoned : others.abandonedInTrash())
+                        .map(others::describeAbandoned)
+                        .ifPresent(tally::stopBecause);
             }
         } catch (UnreadableKeysException failure) {
             tally.stopBecause("the keys in use could not be read: " + failure.getMessage());
@@ -250,12 +258,21 @@ final class Sweep {
             throws UnreadableKeysException, KeplerException, InterruptedException {
         claim.keep(false);
         try {
-            return KeysInUse.read(settings.keys(), key -> path.covers(key) && wanted.test(key));
+            return KeysInUse.read(settings.keys(), key -> isBelowPath(key) && wanted.test(key));
         } catch (InterruptedException stopped) {
             throw stopped;
         } catch (Exception | LinkageError | AssertionError failure) {
             throw new UnreadableKeysException(failure);
         }
+    }
+
+    /** It also notes if a row names a file of a former path. */
+    private boolean isBelowPath(String key) {
+        if (path.covers(key)) {
+            return true;
+        }
+        abandoned = abandoned.or(() -> others.abandonedPathOf(key));
+        return false;
     }
 
     /** It needs no trust in the keys, because a file that returns needlessly does no harm. */

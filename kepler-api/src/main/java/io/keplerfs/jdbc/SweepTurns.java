@@ -3,8 +3,6 @@ package io.keplerfs.jdbc;
 import io.keplerfs.Bucket;
 import io.keplerfs.FileInfo;
 import io.keplerfs.KeplerException;
-import io.keplerfs.ListOptions;
-import io.keplerfs.NotFoundException;
 import io.keplerfs.Notes;
 import io.keplerfs.PreconditionFailedException;
 import io.keplerfs.PutOptions;
@@ -83,8 +81,9 @@ final class SweepTurns {
 
     private SweepReport sweep(Sweep.Kind kind, Sweep.Claim claim, SweepTime own)
             throws KeplerException, InterruptedException {
-        Optional<UploadPath> other = kind == Sweep.Kind.READING ? Optional.empty() : overlappingPath(own.date());
-        Optional<String> obstacle = other.map(this::describeOverlap);
+        OtherPaths others =
+                kind == Sweep.Kind.READING ? OtherPaths.none(settings) : OtherPaths.load(settings, own.date());
+        Optional<String> obstacle = others.describeOverlap();
         Optional<InnerBucket> files = InnerBucket.of(settings.cluster().bucket(path.bucket()));
         SweepTime now = own;
         if (kind.looksAtFiles() && files.isPresent()) {
@@ -95,45 +94,7 @@ final class SweepTurns {
                         "the date of the cluster is unknown, so the sweep removes nothing: " + unknown.getMessage()));
             }
         }
-        return new Sweep(settings, clock, kind, claim, now).run(obstacle);
-    }
-
-    private String describeOverlap(UploadPath other) {
-        return path.describeOverlap(other) + ". If no instance has the setting " + other
-                + " any more, delete the file " + path.trash() + "/" + other.stateKey()
-                + ", or wait for twice its time between sweeps";
-    }
-
-    /** Another application may sweep this bucket too. Its state stays fresh for as long as it runs. */
-    private Optional<UploadPath> overlappingPath(Instant now) throws KeplerException {
-        if (!hasTrash()) {
-            return Optional.empty();
-        }
-        ListOptions states = ListOptions.prefix(UploadPath.STATES);
-        for (Optional<ListOptions> next = Optional.of(states); next.isPresent(); ) {
-            var page = trash.listPage(next.get());
-            for (FileInfo file : page.files()) {
-                UploadPath other =
-                        new UploadPath(path.bucket(), file.notes().pairs().getOrDefault("prefix", ""));
-                if (!other.equals(path)
-                        && file.key().equals(other.stateKey())
-                        && other.overlaps(path)
-                        && SweepState.isAlive(file, now)) {
-                    return Optional.of(other);
-                }
-            }
-            next = page.next().map(states::withAfter);
-        }
-        return Optional.empty();
-    }
-
-    private boolean hasTrash() throws KeplerException {
-        try {
-            var unused = settings.cluster().bucketInfo(path.trash());
-            return true;
-        } catch (NotFoundException none) {
-            return false;
-        }
+        return new Sweep(settings, clock, kind, claim, now, others).run(obstacle);
     }
 
     /** One claim of this instance. Confined to the thread of its sweep. */

@@ -31,6 +31,7 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.TreeMap;
@@ -131,6 +132,10 @@ final class UploadTrash {
         List<Optional<KeplerException>> outcomes =
                 copy(trash, copies).stream().map(CopyResult::failure).toList();
         List<FileInfo> copied = succeeded(unchanged, outcomes, MOVED);
+        List<FileInfo> places = unchanged.stream()
+                .map(file -> Objects.requireNonNull(entries.get(file.key())))
+                .toList();
+        refusedThoughUnchanged(trash, places, outcomes).forEach(this::failAtEarlierRelease);
         copied.forEach(file -> entries.remove(file.key()));
         var unused = erase(
                 entries.values().stream().filter(TrashEntry::isReservation).toList());
@@ -206,25 +211,26 @@ final class UploadTrash {
             List<Optional<KeplerException>> outcomes = delete(
                     files, open, file -> DeleteOptions.ifMatch(file.etag()).withRequired(same.apply(file.notes())));
             deleted.addAll(succeeded(open, outcomes, MOVED));
-            open = refusedThoughUnchanged(open, outcomes);
+            open = refusedThoughUnchanged(files, open, outcomes);
         }
-        for (FileInfo file : open) {
-            fail(
-                    MOVED,
-                    file,
-                    new PreconditionFailedException(
-                            "a node cannot compare its notes. Update all nodes to this release"));
-        }
+        open.forEach(this::failAtEarlierRelease);
         return deleted;
     }
 
-    private List<FileInfo> refusedThoughUnchanged(List<FileInfo> batch, List<Optional<KeplerException>> outcomes)
-            throws KeplerException {
+    private void failAtEarlierRelease(FileInfo file) {
+        fail(
+                MOVED,
+                file,
+                new PreconditionFailedException("a node cannot compare its notes. Update all nodes to this release"));
+    }
+
+    private static List<FileInfo> refusedThoughUnchanged(
+            Bucket bucket, List<FileInfo> batch, List<Optional<KeplerException>> outcomes) throws KeplerException {
         List<FileInfo> refused = new ArrayList<>();
         for (int i = 0; i < batch.size(); i++) {
             FileInfo file = batch.get(i);
             if (outcomes.get(i).orElse(null) instanceof PreconditionFailedException
-                    && files.find(file.key()).filter(now -> isSame(now, file)).isPresent()) {
+                    && bucket.find(file.key()).filter(now -> isSame(now, file)).isPresent()) {
                 refused.add(file);
             }
         }

@@ -931,6 +931,99 @@ class SweepStoriesTest {
         assertThatNoFormerFileReturns();
     }
 
+    /** The commit 83da6b772 lets a rescued copy inherit the mark of its entry, and gives its own entries ordinary ids. */
+    @Test
+    void aFileThatHasInheritedAMarkComesBack() {
+        oldRows("photo");
+        FileInfo file = call(() -> files.find("documents/photo")).orElseThrow();
+        Notes inherited = Notes.NONE.with("superseded-in-trash", file.etag());
+        call(() -> trash.put(file.key(), new byte[1], PutOptions.defaults().withNotes(inherited)));
+        call(() -> removeByEtag(file));
+
+        assertThat(call(sweeper::sweep).restoredKeys()).containsExactly("documents/photo");
+    }
+
+    @Test
+    void aFormerFileStaysInTheTrashAfterARestoreThatGivesItAnOrdinaryId() {
+        oneFileLosesItsRow();
+        call(sweeper::sweep);
+        call(() -> removeByEtag(reuseKey()));
+        FileInfo lost = call(() -> trash.find("documents/unused")).orElseThrow();
+
+        call(() -> trash.put(lost.key(), new byte[1], PutOptions.defaults().withNotes(lost.notes())));
+
+        assertThatNoFormerFileReturns();
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void aSparedFileKeepsItsOrderOpenAlthoughItHasComeBackFromTheTrash(boolean isSparedFirst) {
+        oldRows("4/photo");
+        if (isSparedFirst) {
+            end(call(() -> sweeper.orderErasure("documents/4/")), true);
+            call(sweeper::carryOutErasures);
+        }
+        name("other");
+        call(sweeper::sweep);
+        assertThat(in(trash)).containsExactly("4/photo");
+        name("other", "4/photo");
+        if (!isSparedFirst) {
+            end(call(() -> sweeper.orderErasure("documents/4/")), true);
+        }
+        world.pass(ofSeconds(1));
+
+        for (int sweep = 0; sweep < 3; sweep++) {
+            SweepReport report = call(sweeper::sweep);
+            assertThat(report.sparedKeys()).containsExactly("documents/4/photo");
+            assertThat(report.openErasures()).isOne();
+        }
+        assertThat(in(files)).contains("4/photo");
+    }
+
+    /** A sweep of the commit 83da6b772 stores no notice, and may stop before it erases the entry. */
+    @Test
+    void anErasureTakesAFileWhoseReturnHasLeftOnlyItsEntry() {
+        oldRows("4/photo");
+        name("other");
+        call(sweeper::sweep);
+        end(call(() -> sweeper.orderErasure("documents/4/")), true);
+        world.pass(AFTER.plusSeconds(1));
+        call(() -> {
+            FileInfo entry = trash.find("documents/4/photo").orElseThrow();
+            long nowMillis = files.put("clock", new byte[1]).modifiedAt().toEpochMilli();
+            VersionId id = StateDate.idOfCopy(entry.version(), nowMillis, 0);
+            return files.join(
+                    entry.key(), List.of(Piece.of(entry)), PutOptions.ifAbsent().withVersion(id));
+        });
+
+        call(sweeper::carryOutErasures);
+
+        assertThat(secondPass().openErasures()).isZero();
+        assertThat(in(files)).containsExactly("other");
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void aSweepReportsAFormerPathThatStillHasRowsOrTrash(boolean hasRow) {
+        oldRows("photo");
+        if (!hasRow) {
+            name("other");
+            call(sweeper::sweep);
+            name();
+        }
+        call(() -> files.put("docs/new", new byte[1]));
+        rows.add("docs/new");
+        VirtualSweeper next = newSweeper("files/docs/");
+        assertThat(call(next::sweep).problem()).isEmpty();
+        world.pass(AFTER.multipliedBy(3));
+
+        assertThat(call(next::sweep).problem().orElseThrow())
+                .contains("nobody sweeps the former path files/documents/");
+
+        call(sweeper::sweep);
+        assertThat(call(next::sweep).problem()).isEmpty();
+    }
+
     @Test
     void aCopyOfAFormerFileDoesNotGetItsMark() {
         oneFileLosesItsRow();
