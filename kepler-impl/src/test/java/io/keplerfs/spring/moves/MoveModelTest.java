@@ -41,6 +41,7 @@ class MoveModelTest {
         "move-forgets-its-uploads, but health says",
         "move-trusts-a-key-without-its-file, names a missing file",
         "move-forgets-former-keys, is back",
+        "move-reads-without-a-lock, is back",
         "move-overwrites-a-later-key, has lost its upload",
         "move-prefers-the-old-content, has lost its upload",
         "move-follows-emptied-content, with the old space"

@@ -18,6 +18,7 @@ import java.io.InputStream;
 import java.io.UncheckedIOException;
 import java.lang.reflect.Method;
 import java.sql.Connection;
+import java.sql.PreparedStatement;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -46,7 +47,7 @@ import org.springframework.transaction.TransactionException;
  * meanwhile, without their lock, as if each had lost it. They stall, are killed, and lose the answers of the cluster and of commits.
  *
  * <ul>
- *   <li>No move takes a key or an upload away, and none brings a removed file back that a pass has seen in its row.
+ *   <li>No move takes a key or an upload away, and none brings a removed file back whose old content is cleared, or that a pass has seen in its row.
  *   <li>In the end, each row has the bytes of its last write, or is reported as a conflict, or no pass could see that write.
  *   <li>After the conflicts are resolved as the manual says, the move is done.
  *   <li>A moved file that the cluster lacks is a conflict, and is stored again only on request.
@@ -99,6 +100,10 @@ final class MoveSimulation {
     private final Set<Integer> everWithKey = new TreeSet<>();
     private final Set<Integer> withKey = new TreeSet<>();
     private final Set<String> withoutSweep = new TreeSet<>();
+
+    /** H2 would wait for such a lock in real time, so the writers wait here. */
+    private final Set<Integer> lockedRows = new TreeSet<>();
+
     private final WholeNode node;
     private final int movers;
     private int begunPasses;
@@ -196,7 +201,12 @@ final class MoveSimulation {
         return lastWholePass >= passesBeforeWrite.getOrDefault(id, 0);
     }
 
+    private void awaitRow(int id) {
+        world.require(() -> !lockedRows.contains(id), Duration.ofMinutes(5), "the row " + id + " stays locked");
+    }
+
     private void write(int id) {
+        awaitRow(id);
         checkKeys();
         switch (world.random.nextInt(8)) {
             case 0, 1 -> upload(id);
@@ -227,9 +237,10 @@ final class MoveSimulation {
         note("removal by a new instance", id, Optional.empty(), old == null || isKnown);
         uploads.remove(id);
         withKey.remove(id);
-        if (isKnown && movers == 1) { // A second one may have stalled since before the row had its key.
+        if (old == null
+                || (isKnown && movers == 1)) { // A second one may have stalled since before the row had its key.
             removed.add(id);
-        } else if (old != null) {
+        } else {
             unseen.add(id);
         }
         sql.update("UPDATE pet SET photo = NULL, old = ? WHERE id = ?", old, id);
@@ -247,6 +258,7 @@ final class MoveSimulation {
         String content = newContent();
         String key = "pets/upload-" + numbers;
         call(() -> cluster().bucket(FOLDER.bucket()).put(key, content.getBytes(UTF_8)));
+        awaitRow(id);
         note("upload", id, Optional.of(content), /* leavesTrace= */ true);
         uploads.put(id, key);
         uploadedBytes.put(id, content);
@@ -376,6 +388,7 @@ final class MoveSimulation {
         private final MovePlan plan =
                 new MovePlan(database(), FOLDER, "pet", "photo", List.of("id"), List.of(), this::open);
         private boolean isDead;
+        private int lastRow;
 
         void pass() {
             int number = begunPasses++;
@@ -407,8 +420,9 @@ final class MoveSimulation {
         }
 
         private @Nullable Resource open(Map<String, Object> row) {
+            lastRow = (Integer) Objects.requireNonNull(row.get("id"));
             mayStallOrDie();
-            String old = column("old", (Integer) Objects.requireNonNull(row.get("id")));
+            String old = column("old", lastRow);
             mayStallOrDie();
             return old == null ? null : new ByteArrayResource(old.getBytes(UTF_8));
         }
@@ -447,6 +461,25 @@ final class MoveSimulation {
                 public Connection getConnection() throws SQLException {
                     mayStallOrDie();
                     return new JdbcConnection(url, null, null, null, false) {
+                        private final Set<Integer> locks = new TreeSet<>();
+
+                        @Override
+                        public PreparedStatement prepareStatement(String statement) throws SQLException {
+                            if (statement.endsWith("FOR UPDATE")) {
+                                while (!lockedRows.add(lastRow)) {
+                                    world.threads.sleep(Duration.ofMillis(50));
+                                }
+                                locks.add(lastRow);
+                            }
+                            return super.prepareStatement(statement);
+                        }
+
+                        @Override
+                        public void close() throws SQLException {
+                            lockedRows.removeAll(locks);
+                            super.close();
+                        }
+
                         @Override
                         public void commit() throws SQLException {
                             super.commit();
