@@ -17,11 +17,11 @@ import org.jspecify.annotations.NullMarked;
  */
 @NullMarked
 public final class TrashEntry {
-    /**
-     * This note begins with the version of its entry, so that it means nothing on a copy. A space and the version of the later file may
-     * follow. So each further file changes the notes, and a sweep that has read the entry before cannot replace it.
-     */
+    /** This note has the version of its entry, so that it means nothing on a copy. */
     private static final String SUPERSEDED = "superseded-in-trash";
+
+    /** This note has the version of the later file. So each further file changes the notes, which stops the copy of a sweep. */
+    private static final String LATER_FILE = "superseded-by";
 
     private static final String RESERVATION = "reserved-by-sweep";
 
@@ -37,21 +37,20 @@ public final class TrashEntry {
      * been inherited by a copy, so it counts only if the id proves a restore.
      */
     public static boolean isSuperseded(FileInfo entry) {
-        String mark = entry.notes().pairs().get(SUPERSEDED);
-        return mark != null
+        return entry.notes().pairs().containsKey(SUPERSEDED)
                 && (isSuperseded(entry.version(), entry.notes())
-                        || (mark.contains(" ")
+                        || (entry.notes().pairs().containsKey(LATER_FILE)
                                 ? !namesOriginal(entry.version())
                                 : StateDate.isOfRestored(entry.bucket(), entry.key(), entry.version())));
     }
 
     /** A copy is another file, so it does not get the mark. */
     public static Notes withoutMark(Notes notes) {
-        return notes.without(SUPERSEDED);
+        return notes.without(SUPERSEDED).without(LATER_FILE);
     }
 
     public static boolean isSuperseded(VersionId entry, Notes notes) {
-        return notes.pairs().getOrDefault(SUPERSEDED, "").startsWith(entry.toString());
+        return entry.toString().equals(notes.pairs().get(SUPERSEDED));
     }
 
     public static boolean isReservation(FileInfo entry) {
@@ -60,7 +59,7 @@ public final class TrashEntry {
 
     /** Adds the mark to the notes of an entry. */
     public static Notes superseded(VersionId entry, Notes notes, VersionId laterFile) {
-        return notes.with(SUPERSEDED, entry + " " + laterFile);
+        return notes.with(SUPERSEDED, entry.toString()).with(LATER_FILE, laterFile.toString());
     }
 
     /**
