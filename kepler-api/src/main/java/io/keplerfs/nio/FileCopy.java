@@ -35,11 +35,13 @@ import java.nio.file.CopyOption;
 import java.nio.file.FileAlreadyExistsException;
 import java.nio.file.FileSystemException;
 import java.nio.file.NoSuchFileException;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.atomic.AtomicInteger;
 
 /**
  * Copies or moves one file or one empty directory, also between buckets and clusters. A file replaces a file in one put, so a failure
@@ -52,6 +54,9 @@ import java.util.Set;
  * the JDK deletes the source even if it has changed.
  */
 record FileCopy(Entry source, BucketPath target, boolean replace, Kind kind) {
+    private static final int MOST_JOINS = 8;
+    private static final Duration LONGEST_RACE = Duration.ofSeconds(30);
+
     /** Decides which attributes the target gets. */
     enum Kind {
         COPY,
@@ -368,18 +373,27 @@ record FileCopy(Entry source, BucketPath target, boolean replace, Kind kind) {
         return FileNotes.attributesIn(notesOfCopy(original));
     }
 
+    /** Another cluster finds no version at all, so a busy source must not keep its copy waiting. Only an encrypted one may. */
     private Moved copyFile(PutOptions options) throws IOException {
-        Optional<Moved> first = tryCopy(source.stored().orElseThrow(), options);
-        return first.isPresent()
-                ? first.get()
-                : target.getFileSystem().repeats().untilWon(target, () -> tryCopy(currentSource(), options));
+        AtomicInteger attempts = new AtomicInteger();
+        return target.getFileSystem().repeats().untilWon(target, LONGEST_RACE, () -> {
+            FileInfo version = attempts.getAndIncrement() == 0 ? source.stored().orElseThrow() : currentSource();
+            return attempts.get() > MOST_JOINS && !version.isEncrypted()
+                    ? Optional.of(sendBytes(options))
+                    : tryCopy(version, options);
+        });
+    }
+
+    private Moved sendBytes(PutOptions options) throws IOException {
+        return Interrupts.repeated(UnavailableException.class, () -> copyBytes(options));
     }
 
     private FileInfo currentSource() throws IOException {
         return source.path()
                 .bucket()
                 .find(source.path().key())
-                .orElseThrow(() -> new NoSuchFileException(source.path().toString(), null, "it was deleted before its copy"));
+                .orElseThrow(() ->
+                        new NoSuchFileException(source.path().toString(), null, "it was deleted before its copy"));
     }
 
     /** Empty if the source has changed since its lookup. Sending its bytes would then drop its encryption for no reason. */
@@ -404,7 +418,7 @@ record FileCopy(Entry source, BucketPath target, boolean replace, Kind kind) {
                 return Optional.empty();
             }
             // The source is in another cluster, or needs another access key.
-            return Optional.of(Interrupts.repeated(UnavailableException.class, () -> copyBytes(options)));
+            return Optional.of(sendBytes(options));
         }
         if (!inherits && own.isEmpty()) {
             correctAttributes(copy, version);

@@ -19,6 +19,7 @@ import java.nio.file.FileSystemException;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
+import java.nio.file.attribute.FileTime;
 import java.util.Map;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
@@ -81,13 +82,31 @@ class CopyAndMoveTest {
     }
 
     @Test
-    void aMoveIntoAnotherClusterKeepsNotesAndHeaders() throws IOException {
+    void aMoveIntoAnotherClusterKeepsNotesHeadersAndTime() throws IOException {
         Notes notes = Notes.NONE.with("reviewed", "yes").with("s3.content-encoding", "gzip");
         FILES.bucket.put("a", CONTENT, DESCRIBED.withNotes(notes));
+        FileTime time = FileTime.fromMillis(1_000_000_000_000L);
+        Files.setLastModifiedTime(FILES.path("a"), time);
 
         assertArrived(Files.move(FILES.path("a"), OTHER_CLUSTER.path("b")));
 
         assertThat(OTHER_CLUSTER.bucket.find("b").orElseThrow().notes().pairs()).containsAllEntriesOf(notes.pairs());
+        assertThat(Files.getLastModifiedTime(OTHER_CLUSTER.path("b"))).isEqualTo(time);
+    }
+
+    @Test
+    void aSourceThatKeepsChangingIsCopiedIntoAnotherCluster() throws IOException {
+        FILES.bucket.put("a", CONTENT, DESCRIBED);
+        Intercepted overtaken = (name, arguments, call) -> {
+            if (name.endsWith("join")) {
+                FILES.bucket.put("a", CONTENT, DESCRIBED);
+            }
+            return call.run();
+        };
+
+        assertArrived(Files.copy(
+                FILES.path("a"),
+                KeplerFileSystems.of(overtaken.wrap(OTHER_CLUSTER.bucket)).getPath("b")));
     }
 
     @Test
@@ -95,7 +114,7 @@ class CopyAndMoveTest {
         Bucket secret = TestFiles.create(FILES.node.cluster(), "secret", 2);
         secret.put("a", new byte[1]);
         Bucket plain = FILES.newBucket();
-        AtomicInteger races = new AtomicInteger(3);
+        AtomicInteger races = new AtomicInteger(12);
         Intercepted overtaken = (name, arguments, call) -> {
             if (name.endsWith("join") && races.getAndDecrement() > 0) {
                 secret.put("a", CONTENT, DESCRIBED);

@@ -113,7 +113,7 @@ public final class FileNotes {
                 notes,
                 name -> S3Notes.isOfS3(name)
                         ? name.equals(S3Notes.TAGS) || S3Notes.OF_HEADERS.containsValue(name)
-                        : AttributeNotes.outlivesChange(name)));
+                        : isAttribute(name) || AttributeNotes.outlivesChange(name)));
     }
 
     /** Whether the S3 endpoint may have written or described the file. */
