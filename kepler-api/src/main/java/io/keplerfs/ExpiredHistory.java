@@ -40,7 +40,7 @@ public record ExpiredHistory(Map<String, Instant> horizons, boolean removesKeys,
     public static final ExpiredHistory NONE = new ExpiredHistory(Map.of(), false, false);
 
     /** Leaves the room in the notes to the rules. Beyond it, the latest horizon counts for all keys. */
-    private static final int MAX_LENGTH = 4096;
+    static final int MAX_LENGTH = 4096;
 
     private static final Pattern HEAD = Pattern.compile("1 ([01]) ([01])(?= |$)");
     private static final Pattern HORIZON = Pattern.compile(" (-?[0-9]{1,18}):([^ ]*)");

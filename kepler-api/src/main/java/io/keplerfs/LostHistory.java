@@ -25,7 +25,7 @@ import org.jspecify.annotations.NullMarked;
  *
  * <p>Internal: it is public only for the other parts of KeplerFS, and is not for applications.
  *
- * @param versionedSince when the bucket began to keep versions. Empty if no file was written before
+ * @param versionedSince from when on every node has kept versions. Empty if no file was written before, or if nobody has recorded it
  * @param firstSuspendedAt when its versioning was first suspended. Empty if it never was, or if an earlier release has done that
  * @param expired what the rules had removed when they were last changed
  * @hidden
@@ -40,6 +40,9 @@ public record LostHistory(
     /** That of a bucket which has kept every version. */
     public static final LostHistory NONE = new LostHistory(Optional.empty(), Optional.empty(), ExpiredHistory.NONE);
 
+    /** The head and two times take less than this besides the note of the rules. */
+    private static final int MAX_LENGTH = 64 + ExpiredHistory.MAX_LENGTH;
+
     private static final String HEAD = "lost/1";
     private static final String NO_TIME = "-";
     private static final Pattern FORMAT = Pattern.compile(HEAD + " (-|[0-9]{1,18}) (-|[0-9]{1,18}) (.*)");
@@ -50,6 +53,12 @@ public record LostHistory(
         return note.matches()
                 ? new LostHistory(timeOf(note.group(1)), timeOf(note.group(2)), ExpiredHistory.parse(note.group(3)))
                 : NONE;
+    }
+
+    /** The settings as far as they are the user's. A note with this name is the user's if no node can have written it. */
+    public static BucketSettings without(BucketSettings settings) {
+        String note = settings.notes().getOrDefault(NOTE, "");
+        return note.length() <= MAX_LENGTH && FORMAT.matcher(note).matches() ? settings.withoutNote(NOTE) : settings;
     }
 
     private static Optional<Instant> timeOf(String field) {
@@ -65,12 +74,12 @@ public record LostHistory(
      * The settings that a bucket gets if a caller asks for a change. The caller can add to the note, as a restore does, but cannot
      * take anything from it.
      *
-     * @param wasWritten whether the bucket may ever have had a file. It counts only if the change {@link #beginsVersions}
+     * @param latestStart by when every node will follow the change. It counts only if the change {@link #beginsVersions}
      */
-    public static BucketSettings recordedIn(BucketSettings asked, BucketInfo bucket, boolean wasWritten, Instant now) {
+    public static BucketSettings recordedIn(BucketSettings asked, BucketInfo bucket, Instant now, Instant latestStart) {
         BucketSettings before = bucket.settings();
         LostHistory known = of(before).and(of(asked));
-        Optional<Instant> versionedSince = Optional.of(now).filter(time -> wasWritten && beginsVersions(before, asked));
+        Optional<Instant> versionedSince = Optional.of(latestStart).filter(time -> beginsVersions(before, asked));
         Optional<Instant> suspendedAt = Optional.empty();
         if (before.versioning() == Versioning.ON && asked.versioning() == Versioning.SUSPENDED) {
             suspendedAt = Optional.of(now);
@@ -86,6 +95,21 @@ public record LostHistory(
             expired = ExpiredHistory.beforeFirstRound(bucket).orElse(expired);
         }
         return known.and(new LostHistory(versionedSince, suspendedAt, expired)).addTo(asked);
+    }
+
+    /**
+     * Replaces the latest start that {@link #recordedIn} has noted by the true one. Later changes of the settings stay.
+     *
+     * @param start when every node followed the change. Empty if the bucket had had no file by then
+     */
+    public static BucketSettings startedIn(
+            BucketSettings present, BucketSettings before, BucketSettings asked, Optional<Instant> start) {
+        LostHistory noted = of(present);
+        LostHistory started =
+                of(before).and(of(asked)).and(new LostHistory(start, Optional.empty(), ExpiredHistory.NONE));
+        String ofUser = without(asked).notes().get(NOTE);
+        return new LostHistory(started.versionedSince, noted.firstSuspendedAt, noted.expired)
+                .addTo(ofUser == null ? present.withoutNote(NOTE) : present.withNote(NOTE, ofUser));
     }
 
     /** Whether deletes leave markers after this change, and did not before. */

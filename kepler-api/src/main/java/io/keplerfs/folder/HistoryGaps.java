@@ -3,9 +3,14 @@ package io.keplerfs.folder;
 import io.keplerfs.BucketInfo;
 import io.keplerfs.ExpiredHistory;
 import io.keplerfs.FileVersion;
+import io.keplerfs.ForbiddenException;
 import io.keplerfs.Hold;
+import io.keplerfs.KeplerException;
+import io.keplerfs.ListOptions;
 import io.keplerfs.LostHistory;
+import io.keplerfs.Versions;
 import java.time.Instant;
+import java.util.List;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
@@ -14,14 +19,55 @@ final class HistoryGaps {
     private final LostHistory lost;
     private final ExpiredHistory expired;
     private final Instant time;
+    private final boolean mayPrecedeUnrecordedStart;
 
     HistoryGaps(BucketInfo bucket, Instant time) {
+        this(bucket, time, false);
+    }
+
+    private HistoryGaps(BucketInfo bucket, Instant time, boolean mayPrecedeUnrecordedStart) {
+        this.mayPrecedeUnrecordedStart = mayPrecedeUnrecordedStart;
         this.lost = LostHistory.of(bucket.settings());
         this.expired = ExpiredHistory.beforeFirstRound(bucket)
                 .filter(any -> time.isBefore(bucket.createdAt()))
                 .orElse(ExpiredHistory.of(bucket.settings()))
                 .and(lost.expired());
         this.time = time;
+    }
+
+    /** Asks the versions if the bucket has no record of when it began to keep them, as after a change by an earlier release or a merge. */
+    static HistoryGaps read(BucketInfo bucket, Versions versions, String path, Instant time) throws KeplerException {
+        boolean isRecorded = LostHistory.of(bucket.settings()).versionedSince().isPresent();
+        return new HistoryGaps(bucket, time, !isRecorded && mayPrecedeStart(versions, path, time));
+    }
+
+    /** A file from a time without versioning shows that there was a start. A kept version or a marker shows that it was earlier. */
+    private static boolean mayPrecedeStart(Versions versions, String path, Instant time) throws KeplerException {
+        boolean hadStart = false;
+        for (FileVersion version : versions.list(path)) {
+            if (provesVersioning(version, time)) {
+                return false;
+            }
+            hadStart |= !version.file().versioned();
+        }
+        List<FileVersion> others = path.isEmpty() ? List.of() : sampleOf(versions);
+        return others.stream().noneMatch(version -> provesVersioning(version, time))
+                && (hadStart
+                        || others.stream().anyMatch(version -> !version.file().versioned()));
+    }
+
+    private static boolean provesVersioning(FileVersion version, Instant time) {
+        return (version.file().versioned() || version.marker())
+                && !version.file().modifiedAt().isAfter(time);
+    }
+
+    /** The restore of one folder must neither read the whole bucket, nor need the permission to. */
+    private static List<FileVersion> sampleOf(Versions versions) throws KeplerException {
+        try {
+            return versions.listPage(ListOptions.prefix(""), Optional.empty()).versions();
+        } catch (ForbiddenException onlyOwnFolder) {
+            return List.of();
+        }
     }
 
     /**
@@ -65,6 +111,11 @@ final class HistoryGaps {
     }
 
     private Optional<String> beforeVersions() {
+        if (mayPrecedeUnrecordedStart) {
+            return Optional.of(
+                    "the bucket has files from before it kept versions, and nothing shows that it kept them at "
+                            + time);
+        }
         return lost.versionedSince()
                 .filter(time::isBefore)
                 .map(since -> "the bucket keeps versions only since " + since);

@@ -24,7 +24,7 @@ import java.util.Optional;
  * }</pre>
  *
  * <p>For each key, the newest version or marker counts whose date is not after the time. Dates come from the wall clocks of the nodes,
- * so this is no atomic snapshot of several files.
+ * so this is no atomic snapshot of several files. A version or marker that a caller has removed by its id counts as never written.
  */
 public final class PastFolder {
     /** A restore sends no content, so its speed depends on how many keys share a round trip and an fsync. */
@@ -98,7 +98,7 @@ public final class PastFolder {
                 run -> {
                     BucketInfo source = cluster.bucketInfo(folder.bucket().name());
                     requireVersions(source, inPlace);
-                    HistoryGaps gaps = new HistoryGaps(source, time);
+                    HistoryGaps gaps = HistoryGaps.read(source, folder.bucket().versions(), path, time);
                     FolderRestore.requireHistory(folder, path, gaps);
                     RestoreDestination destination = new RestoreDestination(cluster, bucket);
                     boolean exists = inPlace || destination.find().isPresent();

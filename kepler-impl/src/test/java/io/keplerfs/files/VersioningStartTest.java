@@ -4,21 +4,28 @@ import static io.keplerfs.files.VirtualCluster.HOUR;
 import static io.keplerfs.files.VirtualCluster.content;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.keplerfs.Bucket;
+import io.keplerfs.BucketInfo;
 import io.keplerfs.BucketSettings.Versioning;
 import io.keplerfs.DeleteOptions;
 import io.keplerfs.Durability;
 import io.keplerfs.FileInfo;
 import io.keplerfs.InvalidRequestException;
+import io.keplerfs.LostHistory;
 import io.keplerfs.PutOptions;
 import io.keplerfs.cluster.rpc.MessageKind;
 import io.keplerfs.sim.SimNetwork.Courier;
 import io.keplerfs.values.NodeId;
 import io.keplerfs.values.VersionId;
 import java.time.Duration;
+import java.time.Instant;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** Turns versioning on while a node writes under the old settings. Runs whole nodes under virtual time. */
 @Tag("long")
@@ -54,6 +61,38 @@ class VersioningStartTest {
         cluster.await(waiting);
 
         assertThat(bucket.ids("a")).hasSize(2).endsWith(first);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"ON, true, true", "ON, false, true", "ON, true, false", "ON, false, false", "SUSPENDED, true, true"})
+    void theRecordedStartFollowsEveryDeleteThatLeftNoMarker(Versioning versioning, boolean hadFile, boolean finishes) {
+        cluster.await(cluster.node(3).cluster.createBucketAsync("raced"));
+        Bucket unaware = cluster.node(3).cluster.bucket("raced");
+        if (hadFile) {
+            cluster.await(unaware.putAsync("early", SMALL, PutOptions.defaults()));
+        }
+        NodeId deaf = cluster.node(3).id();
+        cluster.network.courier(
+                (from, to, kind) -> to.equals(deaf) && kind == MessageKind.BUCKET_CHANGED ? Courier.LOST : 0);
+        CompletableFuture<BucketInfo> change =
+                cluster.node(1).cluster.changeBucketAsync("raced", settings -> settings.withVersioning(versioning));
+        cluster.pass(Duration.ofSeconds(2));
+        Instant written = cluster.await(unaware.putAsync("brief", SMALL, PutOptions.defaults()))
+                .modifiedAt();
+        cluster.pass(Duration.ofSeconds(1));
+        cluster.await(unaware.deleteAsync("brief", DeleteOptions.defaults()));
+        if (!finishes) {
+            cluster.isolate(1);
+        }
+        BucketInfo answer = cluster.await(change);
+
+        assertThat(cluster.await(unaware.versions().findAsync("brief", Optional.empty())))
+                .isEmpty();
+        BucketInfo raced = cluster.await(cluster.node(2).cluster.bucketInfoAsync("raced"));
+        assertThat(answer).isEqualTo(raced);
+        Instant latest = written.plusSeconds(finishes ? 20 : 80);
+        assertThat(LostHistory.of(raced.settings()).versionedSince())
+                .hasValueSatisfying(since -> assertThat(since).isBetween(written.plusSeconds(1), latest));
     }
 
     @Test

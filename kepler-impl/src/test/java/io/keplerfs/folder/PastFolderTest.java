@@ -287,13 +287,13 @@ class PastFolderTest extends FolderCase {
         BucketSettings before = expired.addTo(BucketSettings.DEFAULTS.withExpiry("a b/", Duration.ofDays(1)));
         BucketSettings on = BucketSettings.DEFAULTS.withVersioning(Versioning.ON);
 
-        BucketSettings first =
-                LostHistory.recordedIn(on, new BucketInfo("any", Instant.EPOCH, before), true, Instant.ofEpochMilli(8));
+        BucketSettings first = LostHistory.recordedIn(
+                on, new BucketInfo("any", Instant.EPOCH, before), Instant.ofEpochMilli(7), Instant.ofEpochMilli(8));
         BucketSettings second = LostHistory.recordedIn(
                 on.withVersioning(Versioning.SUSPENDED),
                 new BucketInfo("any", Instant.EPOCH, first),
-                false,
-                Instant.ofEpochMilli(9));
+                Instant.ofEpochMilli(9),
+                Instant.ofEpochMilli(10));
 
         assertThat(first.notes()).containsOnly(entry("kepler.lost-history", "lost/1 8 - 1 1 0 7:a+b%2F"));
         assertThat(second.notes()).containsOnly(entry("kepler.lost-history", "lost/1 8 9 1 1 0 7:a+b%2F"));
@@ -374,6 +374,62 @@ class PastFolderTest extends FolderCase {
         cluster.changeBucket(bucket.name(), settings -> BucketSettings.DEFAULTS.withVersioning(Versioning.ON));
 
         assertThat(failedNames(() -> past("", before).restore(PLAIN))).containsExactly("*");
+    }
+
+    /** An unversioned file and no note are what an earlier release leaves when it turns versioning on. */
+    @Test
+    void aStartOfVersioningThatNobodyHasRecordedFailsTheTimesThatMayPrecedeIt() throws IOException {
+        Instant before = moment();
+        node.cluster()
+                .bucket(bucket.name())
+                .put("old/plain", new byte[1], PutOptions.defaults().withRestored(before, false));
+        store("top/again");
+        Instant since = moment();
+        bucket.delete("old/plain");
+
+        assertThat(failedNames(() -> past("", before).restore(DELETE))).containsExactly("*", "top/again");
+        assertThat(failedNames(() -> past("top", before).restore(DELETE))).containsExactly("*", "again");
+
+        assertThat(keys()).containsExactly("old/plain", "top/again");
+        assertThat(past("old", since).restore(DELETE).unchanged()).isOne();
+    }
+
+    @Test
+    void aVersionThatWasRemovedByItsIdCountsAsNeverWrittenAndTheRestoreCanBeTakenBack() throws IOException {
+        store("older");
+        FileInfo second = bucket.put("older", new byte[1]);
+        FileInfo only = bucket.put("none", new byte[1]);
+        Instant before = moment();
+        overwrite("older");
+        overwrite("none");
+        remove(second);
+        remove(only);
+        List<FileVersion> left = history();
+        Instant after = moment();
+
+        past("", before).restore(DELETE);
+
+        assertThat(contents(Folder.of(bucket))).containsOnly(entry("older", "older"));
+        assertThat(history().stream().map(version -> version.file().version()))
+                .containsAll(
+                        left.stream().map(version -> version.file().version()).toList());
+        past("", after).restore(DELETE);
+        assertThat(contents(Folder.of(bucket))).containsOnly(entry("older", "bad"), entry("none", "bad"));
+    }
+
+    @Test
+    void theLostHistoryTakesNoRoomFromTheNotesOfTheUser() throws IOException {
+        bucket = newBucket();
+        store("a");
+        String full = "x".repeat(BucketSettings.MAX_NOTES_BYTES - "mine".length() - 2);
+        cluster.changeBucket(bucket.name(), settings -> settings.withNote("mine", full));
+        setVersioning(Versioning.ON);
+
+        setVersioning(Versioning.SUSPENDED);
+
+        assertThat(cluster.bucketInfo(bucket.name()).settings().notes()).containsOnlyKeys("mine", LostHistory.NOTE);
+        assertThatThrownBy(() -> cluster.changeBucket(bucket.name(), settings -> settings.withNote("mine", full + "x")))
+                .isInstanceOf(InvalidRequestException.class);
     }
 
     @Test

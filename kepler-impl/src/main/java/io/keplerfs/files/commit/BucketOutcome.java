@@ -2,6 +2,7 @@ package io.keplerfs.files.commit;
 
 import io.keplerfs.BucketInfo;
 import io.keplerfs.BucketSettings;
+import io.keplerfs.LostHistory;
 import io.keplerfs.base.wire.WireReader;
 import io.keplerfs.base.wire.WireWriter;
 import io.keplerfs.cluster.register.value.ChangeFunction;
@@ -73,7 +74,9 @@ final class BucketOutcome implements ChangeFunction {
         WireReader in = new WireReader(outcome);
         BucketInfo first = new BucketInfo(name, Instant.ofEpochMilli(in.int64()), asked);
         boolean hasFoundIt = isCreation && !in.bool();
-        return Optional.of(present.filter(now -> hasFoundIt && now.createdAt().equals(first.createdAt()))
+        // The start of versioning takes a second commit, which changes only the lost history.
+        return Optional.of(present.filter(now -> now.createdAt().equals(first.createdAt()))
+                .filter(now -> hasFoundIt || LostHistory.without(now.settings()).equals(LostHistory.without(asked)))
                 .orElse(first));
     }
 }

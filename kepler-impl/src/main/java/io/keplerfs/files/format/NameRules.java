@@ -6,6 +6,7 @@ import io.keplerfs.BucketSettings;
 import io.keplerfs.BucketSettings.Versioning;
 import io.keplerfs.InvalidRequestException;
 import io.keplerfs.ListOptions;
+import io.keplerfs.LostHistory;
 import io.keplerfs.Notes;
 import io.keplerfs.Piece;
 import io.keplerfs.PutOptions;
@@ -124,7 +125,12 @@ public final class NameRules {
         } else if (next.holds() && next.versioning() != Versioning.ON) {
             throw new InvalidRequestException("a bucket with holds needs versioning on");
         }
-        checkNotes("the notes of the bucket, with its S3 settings,", next.notes(), 0, BucketSettings.MAX_NOTES_BYTES);
+        // The node adds the lost history after this check, so it must not count against the next change.
+        checkNotes(
+                "the notes of the bucket, with its S3 settings,",
+                LostHistory.without(next).notes(),
+                0,
+                BucketSettings.MAX_NOTES_BYTES);
     }
 
     /** Each pair counts for the two bytes of its lengths too. */
