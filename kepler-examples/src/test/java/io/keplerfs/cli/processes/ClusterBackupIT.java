@@ -95,6 +95,60 @@ class ClusterBackupIT {
         assertThat(versionsOfCopies(minio)).isNotEmpty().isEqualTo(sent);
     }
 
+    /** The last release writes the claim again only because each start renews the index. */
+    @Test
+    void aDowngradeIsNoticedAlthoughNoFileAtTheRootChanges() throws Exception {
+        OffsiteServer minio = server("minio");
+        Path targets = targets(minio, "");
+        Daemons nodes = cluster(targets, 1);
+        ReleasedJar.last().install(nodes.a());
+        nodes.startAll();
+        try (KeplerCluster cluster = nodes.a().connect()) {
+            awaitFirstStart(cluster);
+            fill(cluster, List.of("photos"), List.of("a"));
+        }
+        nodes.a().terminate();
+
+        ReleasedJar.uninstall(nodes.a());
+        nodes.startAll();
+        try (KeplerCluster cluster = nodes.a().connect()) {
+            cluster.createBucket("invoices").put("paid", new byte[1]);
+            awaitMirrors(cluster, 2);
+            await().atMost(Daemons.PATIENCE).until(() -> claimAt(minio).contains("keepsCatalog"));
+        }
+        nodes.a().terminate();
+
+        ReleasedJar.last().install(nodes.a());
+        nodes.startAll();
+        try (KeplerCluster cluster = nodes.a().connect()) {
+            awaitMirrorOfRoot(cluster);
+            cluster.bucket("invoices").delete("paid");
+        }
+        nodes.a().terminate();
+
+        assertThat(claimAt(minio)).doesNotContain("keepsCatalog");
+        Daemon empty = cluster(targets, 1).a().start();
+        await().atMost(Daemons.PATIENCE)
+                .untilAsserted(() -> assertThat(empty.log()).contains("since the backup last saved all of invoices"));
+    }
+
+    private static void awaitMirrorOfRoot(KeplerCluster cluster) {
+        Instant started = Instant.now();
+        await().atMost(Daemons.PATIENCE).ignoreExceptions().until(() -> {
+            Duration since = Duration.between(started, Instant.now());
+            return ClusterAdmin.of(cluster).mirrors().list().stream()
+                    .filter(mirror -> mirror.bucket().equals("photos"))
+                    .anyMatch(mirror ->
+                            mirror.lag().filter(lag -> lag.compareTo(since) < 0).isPresent());
+        });
+    }
+
+    private static String claimAt(OffsiteServer server) {
+        return server.client()
+                .getObjectAsBytes(get -> get.bucket("copy").key(".kepler/claim"))
+                .asUtf8String();
+    }
+
     private OffsiteServer server(String kind) throws IOException {
         OffsiteServer server = OffsiteServer.start(kind, Files.createDirectory(home.resolve(kind)));
         open.push(server);

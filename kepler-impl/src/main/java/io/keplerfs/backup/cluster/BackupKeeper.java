@@ -88,6 +88,7 @@ public final class BackupKeeper {
     private volatile Outlook outlook = Outlook.UNREAD;
     private volatile String problem = "";
     private volatile boolean isEnded;
+    private volatile boolean keepsCatalog;
 
     /** The buckets that get their mirrors when no node of the last release runs any more. */
     private volatile List<String> postponed = List.of();
@@ -131,6 +132,11 @@ public final class BackupKeeper {
     /** Why this cluster must write nothing to the backup. */
     public Optional<String> refusal() {
         return state().map(BackupState::refusal).filter(why -> !why.isEmpty());
+    }
+
+    /** Whether this node has brought the whole catalog up to date since its start, and was not refused at its last attempt. */
+    public boolean keepsCatalog() {
+        return keepsCatalog;
     }
 
     /** Empty unless this cluster owns the backup. */
@@ -334,6 +340,7 @@ public final class BackupKeeper {
         } else if (isRequested || isLeaseDue || isOutdated(state.orElseThrow(), update)) {
             BackupState updated = update.run(isRequested);
             learn(update.self(), Optional.of(updated));
+            keepsCatalog = updated.refusal().isEmpty();
             hasUpdated = true;
             return LOOK_EVERY;
         }

@@ -37,7 +37,7 @@ import java.util.stream.Stream;
  * @param ownerTags see {@link BackupPlan#ownerTags}
  * @param writtenMillis by the wall clock of the writer
  * @param bypassedMillis the date of the last claim that {@linkplain SiteClaim#bypassesCatalog bypassed} it and that an adoption has
- *     replaced, or 0. Its field is {@code bypassedAt}
+ *     replaced, or that of a {@link RestoreWithoutCatalog}, or 0. Its field is {@code bypassedAt}
  */
 record Catalog(
         Lineage lineage,

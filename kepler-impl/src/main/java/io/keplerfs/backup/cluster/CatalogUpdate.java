@@ -144,7 +144,7 @@ record CatalogUpdate(BackupPlan plan, BackupEnvironment environment, OwnCluster 
                 if (restore.isEmpty()) {
                     return store(refused(seen, before));
                 }
-                restore.get().complete();
+                seen = restore.get().complete();
             }
             seen = seen.home().take(seen, seen.catalog().adoptedBy(self));
         }

@@ -27,7 +27,8 @@ import org.slf4j.LoggerFactory;
  * still names the cluster before, and the other buckets are only at the target.
  *
  * <p>A sweep has made a new trash meanwhile, whose mirror would stop at the copies of the former one. So the trash gets those files. The
- * copies of any other bucket stay as they are, because only an operator knows whether its files are still wanted.
+ * copies of any other bucket stay as they are, because only an operator knows whether its files are still wanted. They may lack deletes
+ * and revoked grants, so the catalog records that it was bypassed, and no restore uses them unasked.
  *
  * @param seen a catalog that another cluster owns
  * @param restored the buckets that this cluster has restored in that way
@@ -60,8 +61,33 @@ record RestoreWithoutCatalog(BackupPlan plan, BackupEnvironment environment, See
                 : Optional.of(new RestoreWithoutCatalog(plan, environment, seen, restored));
     }
 
-    /** Call it before this cluster takes the catalog, so that the next attempt goes on after a crash. */
-    void complete() throws IOException {
+    /** Call it before this cluster takes the catalog, so that the next attempt goes on after a crash. Returns the catalog to take. */
+    Seen complete() throws IOException {
+        Seen marked = recordBypass();
+        new RestoreWithoutCatalog(plan, environment, marked, restored).fetchTrashes();
+        return marked;
+    }
+
+    /** The date is after each claim of the former cluster, which may have run beside this one for a while. */
+    private Seen recordBypass() throws IOException {
+        BackupHome home = seen.home();
+        long bypassedMillis = seen.catalog().bypassedMillis();
+        for (Entry entry : seen.catalog().entries()) {
+            Optional<SiteClaim> claim = entry.exists() ? home.claimAt(home.placeOf(entry)) : Optional.empty();
+            if (claim.isPresent() && restored.contains(entry.name())) {
+                bypassedMillis = Math.max(
+                        bypassedMillis, claim.get().bucket().createdAt().toEpochMilli());
+            } else if (claim.isPresent() && !claim.get().isWrittenBy(environment.cluster(), home.target())) {
+                bypassedMillis =
+                        Math.max(bypassedMillis, claim.get().writtenAt().toEpochMilli() + 1);
+            }
+        }
+        return bypassedMillis == seen.catalog().bypassedMillis()
+                ? seen
+                : home.replace(seen, seen.catalog().bypassedAt(Instant.ofEpochMilli(bypassedMillis)));
+    }
+
+    private void fetchTrashes() throws IOException {
         List<String> left = new ArrayList<>();
         for (Entry entry : seen.catalog().entries()) {
             if (entry.exists() && hasClaimOfAnother(entry) && !(isAwaitedTrash(entry.name()) && fetch(entry))) {
@@ -73,8 +99,8 @@ record RestoreWithoutCatalog(BackupPlan plan, BackupEnvironment environment, See
                 "an earlier release has restored {} from {}, so this cluster takes that backup over", restored, target);
         if (!left.isEmpty()) {
             log.warn(
-                    "an earlier release has not restored the buckets {}. Their copies stay at {}, and the next restore brings them back."
-                            + " 'kepler mirror restore' and 'kepler mirror adopt' fetch them now",
+                    "an earlier release has not restored the buckets {}. Their copies stay at {}, and may lack later changes, so the next restore"
+                            + " waits for an operator. 'kepler mirror restore' and 'kepler mirror adopt' fetch them now",
                     left,
                     target);
         }

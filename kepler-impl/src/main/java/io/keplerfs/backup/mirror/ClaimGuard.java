@@ -218,7 +218,17 @@ public final class ClaimGuard {
     boolean hasOtherSettings(BucketInfo now) {
         return found.isEmpty()
                 || !found.get().claim().settings().equals(RestorePlan.portable(now.settings()))
-                || !found.get().claim().ownerTags().equals(ownerTags());
+                || !owned(found.get().claim()).equals(found.get().claim());
+    }
+
+    /** A claim of 0.1.0-M8 tells a restore that the catalog is outdated. Its successors say so too, until the catalog is up to date. */
+    private MirrorClaim owned(MirrorClaim claim) {
+        boolean keepsCatalog =
+                found.filter(seen -> seen.claim().bypassesCatalog()).isEmpty()
+                        || node.ownerOf(link.target())
+                                .filter(owner -> owner.keepsCatalog().getAsBoolean())
+                                .isPresent();
+        return claim.ownedBy(ownerTags(), keepsCatalog);
     }
 
     /** A node without the setting keeps the tags, because another node of its cluster may have that setting. */
@@ -355,9 +365,8 @@ public final class ClaimGuard {
                 .orElse(node.forcedEpoch().getAsLong());
         requireRunning();
         try {
-            MirrorClaim.of(newest.info(), mark(), serial, forcedEpoch, coverage)
+            owned(MirrorClaim.of(newest.info(), mark(), serial, forcedEpoch, coverage))
                     .atRevision(newest.number())
-                    .ownedBy(ownerTags())
                     .write(site, found.map(Found::entry), link.clock().wall());
         } catch (PreconditionFailedException otherWriter) {
             throw new TargetDownException("another node has just written " + SiteKeys.CLAIM, otherWriter);

@@ -207,8 +207,17 @@ public record MirrorClaim(
     }
 
     public MirrorClaim ownedBy(List<String> tags) {
+        return ownedBy(tags, true);
+    }
+
+    MirrorClaim ownedBy(List<String> tags, boolean withCatalog) {
+        boolean keeps = withCatalog && !tags.isEmpty();
         return new MirrorClaim(
-                bucket, createdMillis, settings, mark, serial, forcedEpoch, coverage, tags, !tags.isEmpty(), revision);
+                bucket, createdMillis, settings, mark, serial, forcedEpoch, coverage, tags, keeps, revision);
+    }
+
+    boolean bypassesCatalog() {
+        return !ownerTags.isEmpty() && !keepsCatalog;
     }
 
     MirrorClaim atRevision(long number) {

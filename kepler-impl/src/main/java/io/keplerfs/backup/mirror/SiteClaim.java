@@ -52,9 +52,9 @@ public final class SiteClaim {
         return !Collections.disjoint(claim.ownerTags(), ownerTags);
     }
 
-    /** Whether 0.1.0-M8 has written it for its setting {@code backup}. That release leaves the catalog as it is. */
+    /** Whether 0.1.0-M8 has written it for its setting {@code backup}, and no mirror has seen the catalog brought up to date since. */
     public boolean bypassesCatalog() {
-        return !claim.ownerTags().isEmpty() && !claim.keepsCatalog();
+        return claim.bypassesCatalog();
     }
 
     /** Empty if a release or a command that stores no revision may have written later settings than those of the catalog. */

@@ -8,6 +8,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.SplittableRandom;
+import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 
@@ -39,9 +40,14 @@ public record SourceNode(long start, LongSupplier forcedEpoch, WrappingKeys keys
      * @param target its name
      * @param tags prove to a later, empty cluster that a claim is its own. It does not block
      * @param refusal says that another cluster owns the backup. It does not block
+     * @param keepsCatalog whether this node has brought the catalog up to date since its start. It does not block
      */
     public record BackupOwner(
-            String target, Supplier<List<String>> tags, Supplier<Optional<String>> refusal, KeptCopies kept) {
+            String target,
+            Supplier<List<String>> tags,
+            Supplier<Optional<String>> refusal,
+            BooleanSupplier keepsCatalog,
+            KeptCopies kept) {
         /** Reads the keys that a restore could not bring back. Their copies are all that is left of these files. */
         public interface KeptCopies {
             Set<String> of(KeplerCluster cluster, String bucket) throws KeplerException;

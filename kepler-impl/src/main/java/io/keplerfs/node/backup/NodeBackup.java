@@ -163,8 +163,12 @@ public final class NodeBackup {
     /** Empty if the node only restores. */
     public Optional<BackupOwner> owner() {
         return plan.backup()
-                .map(target ->
-                        new BackupOwner(target.name(), plan::ownerTags, keeper::refusal, RestoreRecord::keptCopies));
+                .map(target -> new BackupOwner(
+                        target.name(),
+                        plan::ownerTags,
+                        keeper::refusal,
+                        keeper::keepsCatalog,
+                        RestoreRecord::keptCopies));
     }
 
     /** Whether this cluster has restored the backup of that one. */

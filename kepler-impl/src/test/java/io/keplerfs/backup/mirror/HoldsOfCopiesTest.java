@@ -115,8 +115,8 @@ class HoldsOfCopiesTest {
 
     @Test
     void anAdoptionGivesUpOlderVersionsOnlyByForce() throws IOException {
-        two.owner = Optional.of(
-                new SourceNode.BackupOwner("offsite", List::of, Optional::empty, (cluster, bucket) -> Set.of()));
+        two.owner = Optional.of(new SourceNode.BackupOwner(
+                "offsite", List::of, Optional::empty, () -> true, (cluster, bucket) -> Set.of()));
         allowHolds();
         for (String key : List.of("held", "deleted", "replaced")) {
             TwoSites.put(two.source, key, "first");

@@ -12,6 +12,10 @@ import java.util.Optional;
 public final class LastReleaseClaim {
     private LastReleaseClaim() {}
 
+    public static boolean isAt(KeplerCluster target, String bucket) throws IOException {
+        return SiteClaim.at(new KeplerSite(target, bucket)).orElseThrow().bypassesCatalog();
+    }
+
     public static void write(KeplerCluster target, String bucket, Instant now) throws IOException {
         Site site = new KeplerSite(target, bucket);
         MirrorClaim last = MirrorClaim.at(site).orElseThrow();

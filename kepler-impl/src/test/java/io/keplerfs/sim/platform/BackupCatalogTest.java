@@ -502,17 +502,54 @@ class BackupCatalogTest {
     }
 
     @Test
-    void theUpdateAfterARestoreByTheLastReleaseTakesTheCatalogAndLosesNoCopy() {
+    void theUpdateAfterARestoreByTheLastReleaseTakesTheCatalogAndKeepsOutdatedCopiesForAnOperator() {
         PlatformRun.check(temporary(), run -> {
             restoreAsLastRelease(run);
 
             deployWithBackup(run);
 
             assertThat(any(run).askForHealth().reason()).doesNotContain("stopped");
-            new BackupScenes(run).recreate(run.platform.wanted());
+            BackupScenes backups = new BackupScenes(run);
+            backups.stopAll(run.platform.wanted());
+            String reason = WholeRestoreTest.reasonOfEmptyInstances(run);
+            assertThat(reason).contains("since the backup last saved all of reports.");
+            run.platform.restoreWithout = List.of(WholeRestoreTest.tokenIn(reason));
+            WholeRestoreTest.stopUnready(run);
+            backups.replaceCluster(3);
             assertThat(String.join("\n", new CatalogScenes(run).ask(CatalogScenes::describe)))
-                    .contains("reports/old", UPLOADS.trash() + "/before", UPLOADS.trash() + "/after");
+                    .contains("reports/old", UPLOADS.trash() + "/before", UPLOADS.trash() + "/after")
+                    .doesNotContain("reporter");
         });
+    }
+
+    @Test
+    void aDowngradeShowsInTheClaimUntilTheCatalogIsUpToDateAgain() {
+        PlatformRun.check(lasting(), run -> {
+            run.traffic.pause();
+            List<Instance> disks = run.platform.wanted();
+            new BackupScenes(run).stopAll(disks);
+            byte[] catalog = atTarget(run, copies -> copies.get(SiteKeys.CATALOG));
+            run.offsite().ask(target -> {
+                LastReleaseClaim.write(
+                        target,
+                        World.BUCKET,
+                        Instant.ofEpochMilli(run.world.outside().wallMillis()));
+                return target.bucket(World.BUCKET).put(SiteKeys.CATALOG, new byte[1]);
+            });
+
+            disks.forEach(disk -> run.platform.start(disk, true));
+            run.world.pass(Duration.ofMinutes(2));
+            assertThat(hasClaimOfLastRelease(run)).isTrue();
+
+            atTarget(run, copies -> copies.put(SiteKeys.CATALOG, catalog));
+            run.world.pass(CatalogScenes.SAVED_WITHIN);
+            assertThat(hasClaimOfLastRelease(run)).isFalse();
+            run.traffic.resume();
+        });
+    }
+
+    private static boolean hasClaimOfLastRelease(PlatformRun run) {
+        return run.offsite().ask(target -> LastReleaseClaim.isAt(target, World.BUCKET));
     }
 
     @Test
