@@ -40,6 +40,9 @@ public record LostHistory(
     /** That of a bucket which has kept every version. */
     public static final LostHistory NONE = new LostHistory(Optional.empty(), Optional.empty(), ExpiredHistory.NONE);
 
+    /** Stands for the start of versioning until a node has seen that all follow it. A commit in doubt can take effect at any time. */
+    public static final Instant UNCONFIRMED_START = Instant.ofEpochMilli(999_999_999_999_999L);
+
     /** The head and two times take less than this besides the note of the rules. */
     private static final int MAX_LENGTH = 64 + ExpiredHistory.MAX_LENGTH;
 
@@ -73,13 +76,11 @@ public record LostHistory(
     /**
      * The settings that a bucket gets if a caller asks for a change. The caller can add to the note, as a restore does, but cannot
      * take anything from it.
-     *
-     * @param latestStart by when every node will follow the change. It counts only if the change {@link #beginsVersions}
      */
-    public static BucketSettings recordedIn(BucketSettings asked, BucketInfo bucket, Instant now, Instant latestStart) {
+    public static BucketSettings recordedIn(BucketSettings asked, BucketInfo bucket, Instant now) {
         BucketSettings before = bucket.settings();
         LostHistory known = of(before).and(of(asked));
-        Optional<Instant> versionedSince = Optional.of(latestStart).filter(time -> beginsVersions(before, asked));
+        Optional<Instant> versionedSince = Optional.of(UNCONFIRMED_START).filter(time -> beginsVersions(before, asked));
         Optional<Instant> suspendedAt = Optional.empty();
         if (before.versioning() == Versioning.ON && asked.versioning() == Versioning.SUSPENDED) {
             suspendedAt = Optional.of(now);
@@ -98,7 +99,7 @@ public record LostHistory(
     }
 
     /**
-     * Replaces the latest start that {@link #recordedIn} has noted by the true one. Later changes of the settings stay.
+     * Replaces the unconfirmed start that {@link #recordedIn} has noted by the true one. Later changes of the settings stay.
      *
      * @param start when every node followed the change. Empty if the bucket had had no file by then
      */

@@ -9,6 +9,7 @@ import io.keplerfs.KeplerException;
 import io.keplerfs.ListOptions;
 import io.keplerfs.LostHistory;
 import io.keplerfs.Versions;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
@@ -16,6 +17,9 @@ import org.jspecify.annotations.Nullable;
 
 /** Tells where the versions that a bucket still has do not prove what it had at one time. */
 final class HistoryGaps {
+    /** One node can keep a version so long before a node that it cannot reach does. */
+    private static final Duration LONGEST_DELAY = Duration.ofSeconds(15);
+
     private final LostHistory lost;
     private final ExpiredHistory expired;
     private final Instant time;
@@ -35,15 +39,28 @@ final class HistoryGaps {
         this.time = time;
     }
 
-    /** Asks the versions if the bucket has no record of when it began to keep them, as after a change by an earlier release or a merge. */
+    /**
+     * Asks the versions if the bucket has no record of when it began to keep them. That follows an interrupted change, one by an earlier
+     * release, and a merge.
+     */
     static HistoryGaps read(BucketInfo bucket, Versions versions, String path, Instant time) throws KeplerException {
-        boolean isRecorded = LostHistory.of(bucket.settings()).versionedSince().isPresent();
-        return new HistoryGaps(bucket, time, !isRecorded && mayPrecedeStart(versions, path, time));
+        LostHistory lost = LostHistory.of(bucket.settings());
+        if (lost.versionedSince().equals(Optional.of(LostHistory.UNCONFIRMED_START))) {
+            return new HistoryGaps(
+                    bucket, time, mayPrecedeStart(versions, path, time.minus(LONGEST_DELAY), /* isStartKnown= */ true));
+        }
+        boolean wasOnBefore = lost.firstSuspendedAt()
+                .filter(at -> at.isAfter(Instant.EPOCH) && !at.isAfter(time))
+                .isPresent();
+        boolean isRecorded = lost.versionedSince().isPresent() || wasOnBefore;
+        return new HistoryGaps(
+                bucket, time, !isRecorded && mayPrecedeStart(versions, path, time, /* isStartKnown= */ false));
     }
 
     /** A file from a time without versioning shows that there was a start. A kept version or a marker shows that it was earlier. */
-    private static boolean mayPrecedeStart(Versions versions, String path, Instant time) throws KeplerException {
-        boolean hadStart = false;
+    private static boolean mayPrecedeStart(Versions versions, String path, Instant time, boolean isStartKnown)
+            throws KeplerException {
+        boolean hadStart = isStartKnown;
         for (FileVersion version : versions.list(path)) {
             if (provesVersioning(version, time)) {
                 return false;
@@ -113,11 +130,10 @@ final class HistoryGaps {
     private Optional<String> beforeVersions() {
         if (mayPrecedeUnrecordedStart) {
             return Optional.of(
-                    "the bucket has files from before it kept versions, and nothing shows that it kept them at "
-                            + time);
+                    "the bucket has not always kept versions, and nothing shows that it kept them at " + time);
         }
         return lost.versionedSince()
-                .filter(time::isBefore)
+                .filter(since -> time.isBefore(since) && !since.equals(LostHistory.UNCONFIRMED_START))
                 .map(since -> "the bucket keeps versions only since " + since);
     }
 

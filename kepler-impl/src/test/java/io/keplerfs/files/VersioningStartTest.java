@@ -90,9 +90,10 @@ class VersioningStartTest {
                 .isEmpty();
         BucketInfo raced = cluster.await(cluster.node(2).cluster.bucketInfoAsync("raced"));
         assertThat(answer).isEqualTo(raced);
-        Instant latest = written.plusSeconds(finishes ? 20 : 80);
+        Instant earliest = finishes ? written.plusSeconds(1) : LostHistory.UNCONFIRMED_START;
+        Instant latest = finishes ? written.plusSeconds(20) : LostHistory.UNCONFIRMED_START;
         assertThat(LostHistory.of(raced.settings()).versionedSince())
-                .hasValueSatisfying(since -> assertThat(since).isBetween(written.plusSeconds(1), latest));
+                .hasValueSatisfying(since -> assertThat(since).isBetween(earliest, latest));
     }
 
     @Test

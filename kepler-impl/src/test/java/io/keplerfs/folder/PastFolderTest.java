@@ -287,14 +287,15 @@ class PastFolderTest extends FolderCase {
         BucketSettings before = expired.addTo(BucketSettings.DEFAULTS.withExpiry("a b/", Duration.ofDays(1)));
         BucketSettings on = BucketSettings.DEFAULTS.withVersioning(Versioning.ON);
 
-        BucketSettings first = LostHistory.recordedIn(
-                on, new BucketInfo("any", Instant.EPOCH, before), Instant.ofEpochMilli(7), Instant.ofEpochMilli(8));
+        BucketSettings begun =
+                LostHistory.recordedIn(on, new BucketInfo("any", Instant.EPOCH, before), Instant.ofEpochMilli(7));
+        BucketSettings first = LostHistory.startedIn(begun, before, on, Optional.of(Instant.ofEpochMilli(8)));
         BucketSettings second = LostHistory.recordedIn(
                 on.withVersioning(Versioning.SUSPENDED),
                 new BucketInfo("any", Instant.EPOCH, first),
-                Instant.ofEpochMilli(9),
-                Instant.ofEpochMilli(10));
+                Instant.ofEpochMilli(9));
 
+        assertThat(begun.notes()).containsOnly(entry("kepler.lost-history", "lost/1 999999999999999 - 1 1 0 7:a+b%2F"));
         assertThat(first.notes()).containsOnly(entry("kepler.lost-history", "lost/1 8 - 1 1 0 7:a+b%2F"));
         assertThat(second.notes()).containsOnly(entry("kepler.lost-history", "lost/1 8 9 1 1 0 7:a+b%2F"));
     }
@@ -392,6 +393,32 @@ class PastFolderTest extends FolderCase {
 
         assertThat(keys()).containsExactly("old/plain", "top/again");
         assertThat(past("old", since).restore(DELETE).unchanged()).isOne();
+    }
+
+    @Test
+    void anUnconfirmedStartNeedsAVersionFromWellBeforeTheTime() throws IOException {
+        Instant early = moment().minusSeconds(3600);
+        node.cluster()
+                .bucket(bucket.name())
+                .put("a", new byte[1], PutOptions.defaults().withRestored(early, true));
+        cluster.changeBucket(bucket.name(), now -> now.withNote(LostHistory.NOTE, "lost/1 999999999999999 - 1 0 0"));
+
+        assertThat(failedNames(() -> past("", early.plusSeconds(10)).restore(PLAIN)))
+                .containsExactly("*");
+        assertThat(past("", early.plusSeconds(20)).restore(PLAIN).unchanged()).isOne();
+    }
+
+    @Test
+    void theFilesOfASuspensionAreNoSignOfAnUnrecordedStart() throws IOException {
+        setVersioning(Versioning.SUSPENDED);
+        store("imported");
+        setVersioning(Versioning.ON);
+        Instant before = moment();
+        store("added");
+
+        past("", before).restore(DELETE);
+
+        assertThat(keys()).containsExactly("imported");
     }
 
     @Test
