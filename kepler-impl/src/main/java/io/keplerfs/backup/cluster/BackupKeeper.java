@@ -102,6 +102,9 @@ public final class BackupKeeper {
     /** Confined to the thread. Each start asks the target once, because the lease may have been released since the state was stored. */
     private boolean hasUpdated;
 
+    /** Unlike {@link #hasUpdated}, it does not count a renewal of the lease before the cluster is open. */
+    private boolean hasUpdatedCatalog;
+
     public BackupKeeper(BackupPlan plan, OwnCluster own, LongSupplier clusterMillis) {
         this.plan = plan;
         this.own = own;
@@ -337,11 +340,12 @@ public final class BackupKeeper {
                 hasUpdated = true;
             }
             return LOOK_EVERY;
-        } else if (isRequested || isLeaseDue || isOutdated(state.orElseThrow(), update)) {
+        } else if (isRequested || isLeaseDue || !hasUpdatedCatalog || isOutdated(state.orElseThrow(), update)) {
             BackupState updated = update.run(isRequested);
             learn(update.self(), Optional.of(updated));
             keepsCatalog = updated.refusal().isEmpty();
             hasUpdated = true;
+            hasUpdatedCatalog = true;
             return LOOK_EVERY;
         }
         Duration spent = Duration.ofNanos(environment.clock().nanoTime() - beganNanos);

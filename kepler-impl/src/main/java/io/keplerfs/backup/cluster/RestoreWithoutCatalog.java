@@ -100,7 +100,7 @@ record RestoreWithoutCatalog(BackupPlan plan, BackupEnvironment environment, See
         if (!left.isEmpty()) {
             log.warn(
                     "an earlier release has not restored the buckets {}. Their copies stay at {}, and may lack later changes, so the next restore"
-                            + " waits for an operator. 'kepler mirror restore' and 'kepler mirror adopt' fetch them now",
+                            + " waits for an operator. 'kepler mirror restore' names the time for --to that fetches them now. Then run 'kepler mirror adopt'",
                     left,
                     target);
         }

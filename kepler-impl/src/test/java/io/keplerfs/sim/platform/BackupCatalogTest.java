@@ -548,6 +548,20 @@ class BackupCatalogTest {
         });
     }
 
+    /** Until then, its mirrors would keep the sign of a downgrade in the claims that they take over from the last release. */
+    @Test
+    void aNodeThatJoinsSoonKnowsThatTheCatalogIsUpToDate() {
+        PlatformRun.check(temporary(), run -> {
+            for (int added = 0; added < 3; added++) {
+                Instance joiner = run.platform.start();
+                run.world.require(joiner::isReady, Duration.ofMinutes(2), "the instance does not get ready");
+                run.world.pass(Duration.ofSeconds(6));
+
+                assertThat(joiner.backup().keepsCatalog()).isTrue();
+            }
+        });
+    }
+
     private static boolean hasClaimOfLastRelease(PlatformRun run) {
         return run.offsite().ask(target -> LastReleaseClaim.isAt(target, World.BUCKET));
     }

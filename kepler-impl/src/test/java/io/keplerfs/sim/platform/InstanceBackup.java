@@ -197,4 +197,8 @@ final class InstanceBackup {
             failed(refused);
         }
     }
+
+    boolean keepsCatalog() {
+        return backup.owner().orElseThrow().keepsCatalog().getAsBoolean();
+    }
 }
