@@ -4,7 +4,6 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.keplerfs.FileInfo;
 import io.keplerfs.Notes;
-import io.keplerfs.restore.StateDate;
 import io.keplerfs.values.VersionId;
 import io.keplerfs.work.Hashes;
 import java.nio.ByteBuffer;
@@ -36,12 +35,12 @@ public final class TrashEntry {
      * A restore by hand gives an entry a new version, and keeps the mark of its former one. A mark without a later file may instead have
      * been inherited by a copy, so it counts only if the id proves a restore.
      */
-    public static boolean isSuperseded(FileInfo entry) {
+    public static boolean isSuperseded(FileInfo entry, boolean hasRestoredId) {
         return entry.notes().pairs().containsKey(SUPERSEDED)
                 && (isSuperseded(entry.version(), entry.notes())
                         || (entry.notes().pairs().containsKey(LATER_FILE)
                                 ? !namesOriginal(entry.version())
-                                : StateDate.isOfRestored(entry.bucket(), entry.key(), entry.version())));
+                                : hasRestoredId));
     }
 
     /** A copy is another file, so it does not get the mark. */

@@ -282,7 +282,7 @@ final class Sweep {
         Predicate<FileInfo> isNamed = entry -> {
             tally.addToTrash(1, entry.sizeBytes());
             var unused = seen.mark(entry.key());
-            if (TrashEntry.isSuperseded(entry)) {
+            if (UploadTrash.isSuperseded(entry)) {
                 expired += isExpired(entry) ? 1 : 0;
                 return false;
             }
@@ -387,7 +387,7 @@ final class Sweep {
         walkTrash(entry -> isExpired(entry) && !asked.mark(entry), entries -> {
             List<FileInfo> named = entries.stream()
                     .filter(entry -> first.contains(entry.key()) || second.contains(entry.key()))
-                    .filter(entry -> !TrashEntry.isSuperseded(entry))
+                    .filter(entry -> !UploadTrash.isSuperseded(entry))
                     .toList();
             List<FileInfo> needless = new ArrayList<>(entries);
             needless.removeAll(places.withoutFile(named));

@@ -7,7 +7,6 @@ import io.keplerfs.NotFoundException;
 import io.keplerfs.UnavailableException;
 import io.keplerfs.inner.SweptPath;
 import io.keplerfs.inner.TrashBucket;
-import io.keplerfs.inner.TrashEntry;
 import io.keplerfs.inner.UploadPath;
 import io.keplerfs.text.Escapes;
 import java.lang.System.Logger.Level;
@@ -180,7 +179,7 @@ final class SweepSchedule {
             return settings.cluster()
                     .bucket(settings.path().trash())
                     .find(key)
-                    .filter(entry -> !TrashEntry.isSuperseded(entry))
+                    .filter(entry -> !UploadTrash.isSuperseded(entry))
                     .isPresent();
         } catch (NotFoundException | ForbiddenException noTrash) {
             return false;

@@ -253,8 +253,12 @@ final class UploadTrash {
         return alone;
     }
 
+    static boolean isSuperseded(FileInfo entry) {
+        return TrashEntry.isSuperseded(entry, StateDate.isOfRestored(entry.bucket(), entry.key(), entry.version()));
+    }
+
     boolean canReturn(String key) throws KeplerException {
-        return trash.find(key).filter(entry -> !TrashEntry.isSuperseded(entry)).isPresent();
+        return trash.find(key).filter(entry -> !isSuperseded(entry)).isPresent();
     }
 
     /** Marks those of these entries whose key has a later file. A node does that too, before it removes such a file. */

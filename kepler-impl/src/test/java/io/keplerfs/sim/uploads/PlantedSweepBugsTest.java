@@ -44,7 +44,6 @@ class PlantedSweepBugsTest {
         "erasure-ignores-the-put-of-an-outbox, counts as complete.*outbox",
         "erasure-ends-during-a-return, counts as complete",
         "removal-leaves-the-former-file, the former file has come back",
-        "variant-is-stored-without-a-second-look, variants outlive",
         "variant-of-any-version-is-served, is of another version",
         "sweep-leaves-variants, unused files stay",
         "move-outlasts-a-delete, has a copy of the deleted",
@@ -92,6 +91,14 @@ class PlantedSweepBugsTest {
                 "variant-is-stored-without-its-reservation",
                 "variants after the erasure",
                 SweepStoriesTest::aMakerThatStallsDuringAnErasureStoresNoVariant);
+    }
+
+    @Test
+    void aStoryFindsTheVariantWithoutASecondLook() {
+        assertFound(
+                "variant-is-stored-without-a-second-look",
+                "variants after the erasure",
+                SweepStoriesTest::aMakerThatReservesItsPlaceAfterAnErasureStoresNoVariant);
     }
 
     private interface SweepStory extends Consumer<SweepStoriesTest>, Serializable {}

@@ -1087,7 +1087,7 @@ class SweepStoriesTest {
         call(sweeper::sweep);
         name("used");
         world.pass(AFTER.plusSeconds(1));
-        assertThat(call(() -> trash.find("documents/unused")).filter(TrashEntry::isSuperseded))
+        assertThat(call(() -> trash.find("documents/unused")).filter(entry -> TrashEntry.isSuperseded(entry, false)))
                 .isPresent();
 
         before.put("copyBatchAsync", () -> removeByEtag(reuseKey()));
@@ -1780,6 +1780,15 @@ class SweepStoriesTest {
     /** The first put of the maker is its reservation. It then finds the original current, and stalls before the second put. */
     @Test
     void aMakerThatStallsDuringAnErasureStoresNoVariant() {
+        eraseWhileAMakerStalls(/* hasReserved= */ true);
+    }
+
+    @Test
+    void aMakerThatReservesItsPlaceAfterAnErasureStoresNoVariant() {
+        eraseWhileAMakerStalls(/* hasReserved= */ false);
+    }
+
+    private void eraseWhileAMakerStalls(boolean hasReserved) {
         oldRows("4/photo");
         name("other");
         CompletableFuture<Boolean> wakesUp = new CompletableFuture<>();
@@ -1787,9 +1796,10 @@ class SweepStoriesTest {
             world.threads.await(wakesUp);
             return true;
         };
-        before.put("putAsync", () -> before.put("putAsync", stall));
+        SimThreads.Work<?> stallAtNext = () -> before.put("putAsync", stall);
+        before.put("putAsync", hasReserved ? stallAtNext : stall);
         CompletableFuture<Boolean> maker = world.threads.start(world.outside(), () -> storeVariant("4/photo"));
-        world.require(before::isEmpty, ofSeconds(1), "the maker has no second put");
+        world.require(before::isEmpty, ofSeconds(1), "the maker has not stalled");
 
         call(() -> sweeper.erase("documents/4/"));
         assertThat(secondPass().openErasures()).isZero();
