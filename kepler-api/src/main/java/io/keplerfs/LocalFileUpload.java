@@ -1,6 +1,8 @@
 package io.keplerfs;
 
+import io.keplerfs.text.AttributeNotes;
 import io.keplerfs.text.FileKinds;
+import io.keplerfs.text.S3Notes;
 import io.keplerfs.work.SourceFile;
 import java.io.IOException;
 import java.nio.file.FileSystemException;
@@ -55,7 +57,15 @@ final class LocalFileUpload {
     private boolean fits(PartUploadInfo upload, PutOptions wanted) {
         return upload.layout().equals(Optional.of(layout))
                 && upload.contentType().equals(wanted.contentType())
-                && upload.metadata().equals(wanted.metadata());
+                && upload.metadata().equals(wanted.metadata())
+                && !inheritsNotesOfOtherContent(upload);
+    }
+
+    /** A sync notes the hash and the time of its file at the beginning. The parts that it has not sent may have changed since. */
+    private boolean inheritsNotesOfOtherContent(PartUploadInfo upload) {
+        return options.notes().equals(Notes.NONE)
+                && upload.notes().pairs().keySet().stream()
+                        .anyMatch(name -> !S3Notes.isOfS3(name) && !AttributeNotes.outlivesChange(name));
     }
 
     private boolean areOfSource(List<PartInfo> parts) throws IOException {

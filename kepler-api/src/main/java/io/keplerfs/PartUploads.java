@@ -42,7 +42,7 @@ public interface PartUploads {
 
     /**
      * Writes a copy of a local file, and goes on with an unfinished upload of it if there is one. That is an upload with the same key,
-     * size, content type and metadata, whose parts all have the SHA-256 of the local bytes. That upload keeps its condition unless the options have
+     * size, content type and metadata, whose parts all have the SHA-256 of the local bytes. One that the transfer of a folder has begun is left to that transfer, unless the options have notes. The upload keeps its condition unless the options have
      * another. A sender that still works on it may fail. Sends as {@link PartUpload#completeFrom} does.
      */
     default FileInfo resume(String key, Path source, PutOptions options) throws IOException {

@@ -240,6 +240,21 @@ public abstract class JoinContract {
     }
 
     @Test
+    @Tag("long")
+    void aLocalFileDoesNotInheritTheHashThatASyncHasNotedForAnotherContent(@TempDir Path directory) throws IOException {
+        int part = 16 << 20;
+        byte[] content = random(part + 3);
+        PutOptions ofSync = PLAIN.withNotes(Notes.NONE.with("folder-sha256", "of the former content"));
+        bucket.partUploads()
+                .begin("a", Optional.of(new PartLayout(content.length)), ofSync)
+                .put(1, Arrays.copyOf(content, part));
+
+        FileInfo stored = bucket.partUploads().resume("a", Files.write(directory.resolve("a"), content), PLAIN);
+
+        assertThat(stored.notes().pairs()).doesNotContainKey("folder-sha256");
+    }
+
+    @Test
     void aLocalFileThatChangesDuringItsPutIsNotStored(@TempDir Path directory) throws IOException {
         Path file = Files.write(directory.resolve("a"), large);
         Files.setLastModifiedTime(file, FileTime.fromMillis(0));
