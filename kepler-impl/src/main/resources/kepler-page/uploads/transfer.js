@@ -55,11 +55,13 @@ const callUpload = (method, upload, options) =>
 const findStatus = (upload, options) =>
   callUpload('GET', upload, options).catch(problem => (problem.kind === 'not-found' ? null : Promise.reject(problem)));
 
-/** Whether the last stored part has the bytes of this file. */
+/** Whether every stored part has the bytes of this file. The tag of a part begins with its hash, also in an encrypted bucket. */
 export async function fitsStoredParts(upload, file) {
-  const status = await findStatus(upload);
-  if (!status?.lastSha256) return true;
-  return sha256(await read(partOf(file, status, status.parts.at(-1)[1]))) === status.lastSha256;
+  const status = await findStatus(upload, { query: { upload: upload.id, details: true } });
+  for (const { part, tag } of status?.details ?? []) {
+    if (!tag.startsWith(sha256(await read(partOf(file, status, part))))) return false;
+  }
+  return true;
 }
 
 /** Frees the stored parts. If that fails, the cluster frees them after a week. */

@@ -23,6 +23,7 @@ function paceOf(active, { bytesPerSecond }) {
 
 function sentenceOf(upload) {
   const progress = `${bytes(upload.doneBytes)} of ${bytes(upload.size)}`;
+  if (upload.isComparing) return 'Comparing the file with the stored parts';
   if (upload.error) return upload.error.message;
   if (upload.state === 'interrupted') return `Choose the file again to resume at ${percent(shareOf([upload]))}`;
   if (upload.state === 'cancelled') return 'Cancelled after it was sent. It may have arrived all the same.';

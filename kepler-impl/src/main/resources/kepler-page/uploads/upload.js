@@ -43,6 +43,9 @@ export class Upload {
 
   storedBytes = 0;
 
+  /** Set while a chosen file is compared with the stored parts, which reads as many bytes. */
+  isComparing = false;
+
   /** Set while sending. */
   transfer = null;
 
@@ -154,13 +157,24 @@ export class Upload {
   }
 
   async resumeWith(file) {
-    const isSame = this.looksLike(file) && await fitsStoredParts(this, file);
+    const isSame = this.looksLike(file) && await this.#compareWith(file);
     if (this.state !== 'interrupted') return;
     if (isSame) {
       this.file = file;
       this.#become('waiting');
     } else {
       this.#become('interrupted', new Error('This is another file, or it has changed. Choose the same one or cancel.'));
+    }
+  }
+
+  async #compareWith(file) {
+    this.isComparing = true;
+    this.#onChange();
+    try {
+      return await fitsStoredParts(this, file);
+    } finally {
+      this.isComparing = false;
+      this.#onChange();
     }
   }
 

@@ -6,8 +6,11 @@ import com.google.gson.JsonElement;
 import com.google.gson.JsonObject;
 import io.keplerfs.cli.content.SeededStream;
 import java.io.IOException;
+import java.io.InputStream;
+import java.io.OutputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
 import java.util.Collections;
 import java.util.HashSet;
 import java.util.List;
@@ -142,8 +145,14 @@ class PageUploadIT {
     @Test
     void afterAReloadOnlyTheSameFileGoesOn() throws Exception {
         Path file = seeded("jupiter.ser", 1, LARGE_BYTES);
-        Path lookAlike =
-                Files.setLastModifiedTime(seeded("jupiter.ser", 2, LARGE_BYTES), Files.getLastModifiedTime(file));
+        Path lookAlike = seeded("jupiter.ser", 2, 1);
+        try (InputStream same = Files.newInputStream(file)) {
+            assertThat(same.read()).isNotEqualTo(Files.readAllBytes(lookAlike)[0] & 0xff);
+            try (OutputStream rest = Files.newOutputStream(lookAlike, StandardOpenOption.APPEND)) {
+                same.transferTo(rest);
+            }
+        }
+        Files.setLastModifiedTime(lookAlike, Files.getLastModifiedTime(file));
         holdBackPartsFrom(9);
         browser.drop(file);
         awaitPercent(60);
