@@ -63,9 +63,12 @@ final class LocalFileUpload {
 
     /** A sync notes the hash and the time of its file at the beginning. The parts that it has not sent may have changed since. */
     private boolean inheritsNotesOfOtherContent(PartUploadInfo upload) {
-        return options.notes().equals(Notes.NONE)
-                && upload.notes().pairs().keySet().stream()
-                        .anyMatch(name -> !S3Notes.isOfS3(name) && !AttributeNotes.outlivesChange(name));
+        return options.notes().equals(Notes.NONE) && hasNotesOfFolder(upload.notes());
+    }
+
+    private static boolean hasNotesOfFolder(Notes notes) {
+        return notes.pairs().keySet().stream()
+                .anyMatch(name -> !S3Notes.isOfS3(name) && !AttributeNotes.outlivesChange(name));
     }
 
     private boolean areOfSource(List<PartInfo> parts) throws IOException {
@@ -121,9 +124,11 @@ final class LocalFileUpload {
     }
 
     private UnavailableException stopped(int storedParts, KeplerException cause) {
+        String again =
+                hasNotesOfFolder(options.notes()) ? "The same transfer" : "'kepler put --resume' or PartUploads.resume";
         return new UnavailableException(
                 "the upload of " + source + " has stopped after " + storedParts + " of " + layout.parts()
-                        + " parts. 'kepler put --resume' or PartUploads.resume goes on from there. The reason: "
+                        + " parts. " + again + " goes on from there. The reason: "
                         + cause.getMessage(),
                 cause);
     }

@@ -55,13 +55,20 @@ const callUpload = (method, upload, options) =>
 const findStatus = (upload, options) =>
   callUpload('GET', upload, options).catch(problem => (problem.kind === 'not-found' ? null : Promise.reject(problem)));
 
-/** Whether every stored part has the bytes of this file. The tag of a part begins with its hash, also in an encrypted bucket. */
-export async function fitsStoredParts(upload, file) {
-  const status = await findStatus(upload, { query: { upload: upload.id, details: true } });
+const findDetails = (upload, options) => findStatus(upload, { query: { upload: upload.id, details: true }, ...options });
+
+/**
+ * Compares every stored part with this file. Returns null if one differs, and otherwise the `tags` by part. They prove
+ * nothing unless the upload `isOpen`. The tag of a part begins with its hash, also in an encrypted bucket.
+ */
+export async function compareStoredParts(upload, file) {
+  const status = await findDetails(upload);
+  const tags = new Map();
   for (const { part, tag } of status?.details ?? []) {
-    if (!tag.startsWith(sha256(await read(partOf(file, status, part))))) return false;
+    if (!tag.startsWith(sha256(await read(partOf(file, status, part))))) return null;
+    tags.set(part, tag);
   }
-  return true;
+  return { tags, isOpen: status?.state === 'open' };
 }
 
 /** Frees the stored parts. If that fails, the cluster frees them after a week. */
@@ -117,16 +124,20 @@ export class Transfer {
 
   async #putInParts() {
     const upload = this.#upload;
-    const status = (upload.id && await findStatus(upload, this.#retrying)) || await this.#begin();
+    const find = upload.tags ? findDetails : findStatus;
+    const status = (upload.id && await find(upload, this.#retrying)) || await this.#begin();
+    const stored = new Map(status.details?.map(({ part, tag }) => [part, tag]));
+    const isStored = part => hasPart(status, part) && (!upload.tags || upload.tags.get(part) === stored.get(part));
     const all = Array.from({ length: Math.ceil(upload.size / status.partSizeBytes) }, (_, index) => index + 1);
-    const missing = status.state === 'open' ? all.filter(part => !hasPart(status, part)) : [];
+    const missing = status.state === 'open' ? all.filter(part => !isStored(part)) : [];
     upload.noteStored(upload.size - sum(missing, part => partOf(upload.file, status, part).size));
     await Promise.all(Array.from({ length: MAX_BODIES }, async () => {
       while (missing.length > 0) await this.#putPart(status, missing.shift());
     }));
     await this.#requireUnchanged();
     upload.mayBeWritten = true;
-    return callUpload('POST', upload, { headers: conditionHeaders(upload.target.condition), ...this.#retrying });
+    const json = upload.tags ? { parts: all.map(part => ({ part, tag: upload.tags.get(part) })) } : undefined;
+    return callUpload('POST', upload, { json, headers: conditionHeaders(upload.target.condition), ...this.#retrying });
   }
 
   async #begin() {
@@ -143,9 +154,10 @@ export class Transfer {
     let attempts = 0;
     await retry(async () => {
       // Perhaps only the answer was lost.
-      if (attempts++ > 0 && hasPart(await callUpload('GET', upload, this.#retrying), part)) return;
+      if (attempts++ > 0 && !upload.tags && hasPart(await callUpload('GET', upload, this.#retrying), part)) return;
       await this.#requireUnchanged();
-      await this.#put('uploads', part, { query: { upload: upload.id, part }, body });
+      const { tag } = await this.#put('uploads', part, { query: { upload: upload.id, part }, body });
+      upload.tags?.set(part, tag);
     }, this.#retrying);
     upload.noteStored(upload.storedBytes + body.size);
   }

@@ -4,7 +4,7 @@ import { freeTarget, replacingCondition } from '../files/same-name.js';
 import { NOBODY, session } from '../net/session.js';
 import { announce } from '../ui/notices.js';
 import { forget, recallAll, remember } from '../ui/storage.js';
-import { abortParts, FileChangedError, fitsStoredParts, Transfer } from './transfer.js';
+import { abortParts, compareStoredParts, FileChangedError, Transfer } from './transfer.js';
 
 /** The cluster keeps parts for a week after the last one. */
 const RECORD_LIFE_MILLIS = 7 * 86_400_000;
@@ -42,6 +42,9 @@ export class Upload {
   mayBeWritten = false;
 
   storedBytes = 0;
+
+  /** After a reload, the tags of the parts that are known to be of `file`. A part from before can still arrive. */
+  tags = null;
 
   /** Set while a chosen file is compared with the stored parts, which reads as many bytes. */
   isComparing = false;
@@ -157,9 +160,12 @@ export class Upload {
   }
 
   async resumeWith(file) {
-    const isSame = this.looksLike(file) && await this.#compareWith(file);
+    const same = this.looksLike(file) && await this.#compareWith(file);
     if (this.state !== 'interrupted') return;
-    if (isSame) {
+    if (same) {
+      this.tags = same.tags;
+      // An upload that was completed before the reload has no parts to compare, and may have another content.
+      if (!same.isOpen) this.#dropParts();
       this.file = file;
       this.#become('waiting');
     } else {
@@ -171,7 +177,7 @@ export class Upload {
     this.isComparing = true;
     this.#onChange();
     try {
-      return await fitsStoredParts(this, file);
+      return await compareStoredParts(this, file);
     } finally {
       this.isComparing = false;
       this.#onChange();
@@ -195,13 +201,13 @@ export class Upload {
     if (!this.id) return;
     abortParts(this);
     forget(RECORD + this.id);
-    Object.assign(this, { id: null, storedBytes: 0 });
+    Object.assign(this, { id: null, tags: null, storedBytes: 0 });
   }
 
   /** Replaces the id. The cluster may have forgotten an earlier one. */
   noteBegun(id) {
     forget(RECORD + this.id);
-    this.id = id;
+    Object.assign(this, { id, tags: null });
   }
 
   noteStored(storedBytes) {

@@ -170,6 +170,23 @@ class PageUploadIT {
     }
 
     @Test
+    void anUploadThatWasCompletedBeforeAReloadStandsForNoLookAlike() throws Exception {
+        long size = 20_000_000;
+        Path file = seeded("saturn.ser", 1, size);
+        Path lookAlike = Files.setLastModifiedTime(seeded("saturn.ser", 2, size), Files.getLastModifiedTime(file));
+        // The record stays, as if the answer to the completion had not arrived.
+        browser.evaluate("Storage.prototype.removeItem = () => {}");
+        browser.drop(file).awaitText(".uploads", "All uploads are done");
+
+        browser.reload().awaitText(".uploads", "Choose the file again to resume at");
+        browser.chooseFile("Choose file…", lookAlike)
+                .awaitText(".uploads", "Replace")
+                .click("Replace");
+
+        assertDownloadsEqual(List.of(lookAlike));
+    }
+
+    @Test
     void anUploadLeavesAFrozenNodeAndWaitsWhileNoNodeAnswers() throws Exception {
         Path file = seeded("plate.fits", 1, 1_000_000);
         browser.awaitElement(".empty");
