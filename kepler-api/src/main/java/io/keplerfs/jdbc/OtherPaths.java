@@ -28,7 +28,8 @@ record OtherPaths(SweepSettings settings, List<UploadPath> swept, List<UploadPat
                     settings.path().bucket(), file.notes().pairs().getOrDefault("prefix", ""));
             if (other.equals(settings.path()) || !file.key().equals(other.stateKey())) {
                 continue;
-            } else if (SweepState.isAlive(file, now)) {
+            }
+            if (SweepState.isAlive(file, now)) {
                 swept.add(other);
             } else if (SweptPath.find(settings.cluster(), other.bucket(), other.prefix())
                     .isEmpty()) {
