@@ -45,6 +45,9 @@ const fetchWithProgress = onProgress => (url, { method, headers, body, signal })
   xhr.send(body);
 });
 
+/** In an encrypted bucket, a salt follows the hash. A completion can choose a part without it. */
+const hashIn = tag => tag.split(' ')[0];
+
 const hasPart = (status, part) => status.parts.some(([first, last]) => first <= part && part <= last);
 const partOf = (file, { partSizeBytes }, part) => file.slice((part - 1) * partSizeBytes, part * partSizeBytes);
 
@@ -59,14 +62,14 @@ const findDetails = (upload, options) => findStatus(upload, { query: { upload: u
 
 /**
  * Compares every stored part with this file. Returns null if one differs, and otherwise the `tags` by part. They prove
- * nothing unless the upload `isOpen`. The tag of a part begins with its hash, also in an encrypted bucket.
+ * nothing unless the upload `isOpen`.
  */
 export async function compareStoredParts(upload, file) {
   const status = await findDetails(upload);
   const tags = new Map();
   for (const { part, tag } of status?.details ?? []) {
-    if (!tag.startsWith(sha256(await read(partOf(file, status, part))))) return null;
-    tags.set(part, tag);
+    if (hashIn(tag) !== sha256(await read(partOf(file, status, part)))) return null;
+    tags.set(part, hashIn(tag));
   }
   return { tags, isOpen: status?.state === 'open' };
 }
@@ -126,7 +129,7 @@ export class Transfer {
     const upload = this.#upload;
     const find = upload.tags ? findDetails : findStatus;
     const status = (upload.id && await find(upload, this.#retrying)) || await this.#begin();
-    const stored = new Map(status.details?.map(({ part, tag }) => [part, tag]));
+    const stored = new Map(status.details?.map(({ part, tag }) => [part, hashIn(tag)]));
     const isStored = part => hasPart(status, part) && (!upload.tags || upload.tags.get(part) === stored.get(part));
     const all = Array.from({ length: Math.ceil(upload.size / status.partSizeBytes) }, (_, index) => index + 1);
     const missing = status.state === 'open' ? all.filter(part => !isStored(part)) : [];
@@ -157,7 +160,7 @@ export class Transfer {
       if (attempts++ > 0 && !upload.tags && hasPart(await callUpload('GET', upload, this.#retrying), part)) return;
       await this.#requireUnchanged();
       const { tag } = await this.#put('uploads', part, { query: { upload: upload.id, part }, body });
-      upload.tags?.set(part, tag);
+      upload.tags?.set(part, hashIn(tag));
     }, this.#retrying);
     upload.noteStored(upload.storedBytes + body.size);
   }

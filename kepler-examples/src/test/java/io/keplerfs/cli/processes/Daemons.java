@@ -64,7 +64,11 @@ final class Daemons implements AutoCloseable {
 
     /** Starts three nodes for a test that moves hundreds of megabytes. */
     static Daemons forLargeFiles(Path home) throws IOException {
-        Daemons daemons = prepare(home, 3, Map.of());
+        return forLargeFiles(home, Map.of());
+    }
+
+    static Daemons forLargeFiles(Path home, Map<String, String> settings) throws IOException {
+        Daemons daemons = prepare(home, 3, settings);
         daemons.all.forEach(Daemon::withFastCrypto);
         return daemons.startOrClose();
     }

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.gson.JsonElement;
 import com.google.gson.JsonObject;
+import io.keplerfs.KeplerCluster;
 import io.keplerfs.cli.content.SeededStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -27,6 +28,8 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Uploads of the browser page survive a node that dies or freezes, and a reload. */
 @Tag("long")
@@ -49,7 +52,8 @@ class PageUploadIT {
     @BeforeEach
     void start() throws Exception {
         ToolCheck.program("chromium");
-        nodes = Daemons.forLargeFiles(home);
+        Path keys = Files.writeString(home.resolve("keys"), "default " + "A".repeat(42) + "E=");
+        nodes = Daemons.forLargeFiles(home, Map.of("S3_KEY_FILE", keys.toString()));
         new Http().createBucket(nodes.a(), "sky-survey");
         browser = new Browser(nodes.all());
         browser.devTools.on("Network.requestWillBeSent", event -> {
@@ -142,8 +146,14 @@ class PageUploadIT {
         browser.awaitText(".done:last-child", "Safe on 3 disks");
     }
 
-    @Test
-    void afterAReloadOnlyTheSameFileGoesOn() throws Exception {
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void afterAReloadOnlyTheSameFileGoesOn(boolean isEncrypted) throws Exception {
+        if (isEncrypted) {
+            try (KeplerCluster cluster = nodes.a().connect()) {
+                cluster.changeBucket("sky-survey", settings -> settings.withEncryption());
+            }
+        }
         Path file = seeded("jupiter.ser", 1, LARGE_BYTES);
         Path lookAlike = seeded("jupiter.ser", 2, 1);
         try (InputStream same = Files.newInputStream(file)) {
