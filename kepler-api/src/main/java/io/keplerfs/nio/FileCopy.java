@@ -6,8 +6,9 @@ import static java.nio.file.StandardCopyOption.COPY_ATTRIBUTES;
 import static java.nio.file.StandardCopyOption.REPLACE_EXISTING;
 
 import io.keplerfs.FileInfo;
-import io.keplerfs.FileStream;
+import io.keplerfs.FileSnapshot;
 import io.keplerfs.ForbiddenException;
+import io.keplerfs.GetOptions;
 import io.keplerfs.IndeterminateException;
 import io.keplerfs.InvalidRequestException;
 import io.keplerfs.KeplerException;
@@ -17,6 +18,7 @@ import io.keplerfs.Piece;
 import io.keplerfs.PreconditionFailedException;
 import io.keplerfs.PutOptions;
 import io.keplerfs.UnavailableException;
+import io.keplerfs.inner.FleetingSnapshot;
 import io.keplerfs.inner.MoveClaim;
 import io.keplerfs.inner.PathChange;
 import io.keplerfs.lock.file.Takeover;
@@ -30,6 +32,7 @@ import io.keplerfs.values.VersionId;
 import io.keplerfs.work.Interrupts;
 import io.keplerfs.work.Retry;
 import java.io.IOException;
+import java.io.InputStream;
 import java.nio.file.AtomicMoveNotSupportedException;
 import java.nio.file.CopyOption;
 import java.nio.file.FileAlreadyExistsException;
@@ -377,15 +380,19 @@ record FileCopy(Entry source, BucketPath target, boolean replace, Kind kind) {
     private Moved copyFile(PutOptions options) throws IOException {
         AtomicInteger attempts = new AtomicInteger();
         return target.getFileSystem().repeats().untilWon(target, LONGEST_RACE, () -> {
-            FileInfo version = attempts.getAndIncrement() == 0 ? source.stored().orElseThrow() : currentSource();
-            return attempts.get() > MOST_JOINS && !version.isEncrypted()
-                    ? Optional.of(sendBytes(options))
-                    : tryCopy(version, options);
+            int earlier = attempts.getAndIncrement();
+            if (earlier < MOST_JOINS) {
+                return tryCopy(earlier == 0 ? source.stored().orElseThrow() : currentSource(), options);
+            }
+            FileSnapshot file = snapshotOfSource();
+            return FleetingSnapshot.isEncrypted(file)
+                    ? tryCopy(file.info(), options)
+                    : Optional.of(sendBytes(file, options));
         });
     }
 
-    private Moved sendBytes(PutOptions options) throws IOException {
-        return Interrupts.repeated(UnavailableException.class, () -> copyBytes(options));
+    private Moved sendBytes(FileSnapshot file, PutOptions options) throws IOException {
+        return Interrupts.repeated(UnavailableException.class, () -> copyBytes(file, options));
     }
 
     private FileInfo currentSource() throws IOException {
@@ -418,7 +425,7 @@ record FileCopy(Entry source, BucketPath target, boolean replace, Kind kind) {
                 return Optional.empty();
             }
             // The source is in another cluster, or needs another access key.
-            return Optional.of(sendBytes(options));
+            return Optional.of(sendBytes(snapshotOfSource(), options));
         }
         if (!inherits && own.isEmpty()) {
             correctAttributes(copy, version);
@@ -443,9 +450,9 @@ record FileCopy(Entry source, BucketPath target, boolean replace, Kind kind) {
         return options.withContentType(original.contentType()).withMetadata(original.metadata());
     }
 
-    private Moved copyBytes(PutOptions options) throws IOException {
-        try (FileStream content = openSource()) {
-            FileInfo version = content.info();
+    private Moved copyBytes(FileSnapshot file, PutOptions options) throws IOException {
+        FileInfo version = file.info();
+        try (InputStream content = file.stream()) {
             PutOptions described = alike(options, version)
                     .withNotes(FileNotes.forSentCopy(MoveClaim.forCopyOf(version.version(), notesOfCopy(version))));
             return new Moved(
@@ -454,9 +461,9 @@ record FileCopy(Entry source, BucketPath target, boolean replace, Kind kind) {
         }
     }
 
-    private FileStream openSource() throws IOException {
+    private FileSnapshot snapshotOfSource() throws IOException {
         try {
-            return source.path().bucket().open(source.path().key());
+            return source.path().bucket().snapshot(source.path().key(), GetOptions.defaults());
         } catch (NotFoundException gone) {
             throw FileTree.translate(gone, source.path(), false);
         }

@@ -33,6 +33,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
@@ -110,6 +111,41 @@ class RemoteFilesTest {
                 assertThat(isMappedFromDisk(reader.bucket("encrypted"))).isFalse();
                 assertThat(isMappedFromDisk(reader.bucket("plain"))).isTrue();
             }
+        }
+    }
+
+    @Test
+    void aCopyOfABusyFileStaysEncryptedAlthoughItsKeyCannotSeeThat(@TempDir Path directory) throws IOException {
+        try (KeplerNode guarded = KeplerNode.start(TestFiles.options("c", InMemoryNetwork.create())
+                .dataDirectory(directory)
+                .clusterSecret("the secret of a cluster with access keys")
+                .httpPort(0)
+                .build())) {
+            Bucket plain = TestFiles.create(guarded.cluster(), "plain", 0);
+            Bucket encrypted = TestFiles.create(guarded.cluster(), "encrypted", 2);
+            encrypted.put("a", new byte[] {7});
+            AtomicInteger races = new AtomicInteger(12);
+            Intercepted overtaken = (name, arguments, call) -> {
+                if (name.endsWith("join") && races.getAndDecrement() > 0) {
+                    encrypted.put("a", new byte[] {8});
+                }
+                return call.run();
+            };
+            AccessKeys.Created key = ClusterAdmin.of(guarded.cluster())
+                    .accessKeys()
+                    .create(AccessKeyOptions.named("worker")
+                            .withRights(Rights.NONE.with(Right.READ, "*").with(Right.WRITE, "*")));
+
+            try (KeplerCluster worker =
+                    KeplerCluster.connect(guarded.httpUri().orElseThrow().toString(), key.credentials())) {
+                Files.copy(
+                        KeplerFileSystems.of(worker.bucket("encrypted")).getPath("a"),
+                        KeplerFileSystems.of(overtaken.wrap(worker.bucket("plain")))
+                                .getPath("b"));
+            }
+
+            assertThat(plain.find("b").orElseThrow().isEncrypted()).isTrue();
+            assertThat(plain.open("b").readAllBytes()).containsExactly(8);
         }
     }
 

@@ -57,7 +57,7 @@ public final class VersionReader implements Closeable {
 
     private VersionReader(FileSnapshot version, Source source) {
         this.info = version.info();
-        this.mayBeEncrypted = version instanceof FleetingSnapshot remote ? remote.isEncrypted() : info.isEncrypted();
+        this.mayBeEncrypted = FleetingSnapshot.isEncrypted(version);
         this.source = source;
     }
 
