@@ -142,8 +142,8 @@ public record ViewAdmin(
      */
     public CompletableFuture<View> drainForStop(
             List<NodeId> alsoStopping, Set<NodeId> silent, BooleanSupplier isStillWanted) {
-        return proposer.request(
-                TIMEOUT,
+        return requestEvicting(
+                Set.of(),
                 current -> isStillWanted.getAsBoolean() && leavesEnoughOwners(current, /* withNewNodes= */ false)
                         ? afterStop(current, alsoStopping, silent)
                         : current);
@@ -212,7 +212,7 @@ public record ViewAdmin(
      */
     public CompletableFuture<View> drainAllBut(List<NodeId> nodes) {
         Set<NodeId> kept = new LinkedHashSet<>(nodes);
-        return proposer.request(TIMEOUT, current -> {
+        return requestEvicting(Set.of(), current -> {
             if (kept.isEmpty()) {
                 throw new PreconditionFailedException("name at least one node that keeps the data");
             }
@@ -232,6 +232,24 @@ public record ViewAdmin(
             }
             return current.successor(next);
         });
+    }
+
+    /**
+     * Requests an edit that may evict dead owners. This node may have joined after one of them became the sole holder of something, so
+     * it first asks the members, and then applies the edit again.
+     *
+     * @param asked the dead owners that it has asked about
+     */
+    private CompletableFuture<View> requestEvicting(Set<NodeId> asked, ViewProposer.ViewEdit edit) {
+        Set<NodeId> evicted = Sets.newConcurrentHashSet(asked);
+        return proposer.request(TIMEOUT, current -> {
+                    View next = edit.apply(current);
+                    current.ids().stream().filter(id -> !next.has(id)).forEach(evicted::add);
+                    return asked.containsAll(evicted) ? next : current;
+                })
+                .thenCompose(agreed -> asked.containsAll(evicted)
+                        ? CompletableFuture.completedFuture(agreed)
+                        : proposer.askForSoleHolders().thenCompose(known -> requestEvicting(evicted, edit)));
     }
 
     private Set<NodeId> evictableForShrink(View current) {

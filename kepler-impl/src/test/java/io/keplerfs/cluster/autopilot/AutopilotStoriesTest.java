@@ -1,8 +1,10 @@
 package io.keplerfs.cluster.autopilot;
 
+import static java.time.Duration.ofMillis;
 import static java.time.Duration.ofMinutes;
 import static java.time.Duration.ofSeconds;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.keplerfs.Bucket;
 import io.keplerfs.Consistency;
@@ -24,6 +26,7 @@ import io.keplerfs.values.RepairJob;
 import java.io.ByteArrayInputStream;
 import java.nio.ByteBuffer;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalInt;
@@ -422,7 +425,7 @@ class AutopilotStoriesTest {
         assertThat(all.get(0).status().obstacle()).contains("is stopping");
     }
 
-    /** The command {@code status --await-redundant} does not wait at a node that calls itself drained. */
+    /** The command {@code status --await-redundant} does not wait for further owners at a node that calls itself drained. */
     @Test
     void aNodeThatIsAboutToJoinAgainDoesNotCallItselfDrained() {
         List<Instance> all = cluster(4);
@@ -499,6 +502,34 @@ class AutopilotStoriesTest {
         world.require(() -> all.get(3).view().members().size() == 3, ofSeconds(30), "the shrink does not end");
         all.subList(1, 3).forEach(world::wipe);
         assertFiles(all.get(3));
+    }
+
+    @Test
+    void aShrinkThroughALateMemberDoesNotEvictTheSoleHolder() {
+        files = 400;
+        Instance first = cluster(1).get(0);
+        List<Instance> kept = new ArrayList<>();
+        for (int count : List.of(2, 1)) {
+            kept.addAll(start(count));
+            for (int step = 0; step < 200; step++) {
+                await(first.cluster().admin().repair().pauseAsync(RepairJob.QUEUE, List.of()));
+                world.pass(ofMillis(100));
+            }
+            assertThat(first.view().owners()).hasSize(1 + kept.size());
+            assertThat(first.status().settled()).isTrue();
+        }
+        first.crash();
+        world.pass(ofSeconds(10));
+        assertThat(IntStream.range(0, files).mapToObj(file -> ChunkId.of(ByteBuffer.wrap(content(file)))))
+                .anyMatch(chunk -> replicas(kept, chunk) == 0);
+
+        Instance late = kept.get(2);
+        assertThatThrownBy(() -> await(late.cluster()
+                        .admin()
+                        .views()
+                        .drainAllButAsync(kept.stream().map(Instance::id).toList())))
+                .hasMessageContaining("cannot shrink");
+        assertThat(late.view().has(first.id())).isTrue();
     }
 
     @Test
