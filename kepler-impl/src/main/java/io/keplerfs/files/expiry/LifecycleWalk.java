@@ -185,16 +185,18 @@ final class LifecycleWalk {
                 version.marker() ? ifNoNewer : ifNoNewer.withRequired(Trait.SameNotes.of(file.notes())));
     }
 
-    /** Empty if a client has removed newer versions to bring an older one back. */
+    /** Empty if a client has removed the newest version, which may have brought an older one back. */
     private Optional<ExpiredVersions.Expired> behindNewWrite(ExpiredVersions.Expired expired) {
         FileInfo old = expired.version().file();
         try {
-            return bucket.versions()
-                    .find(old.key(), Optional.empty())
-                    .map(FileVersion::file)
-                    .filter(present -> !present.version().equals(old.version())
-                            && !present.modifiedAt().isBefore(expired.newest().modifiedAt()))
-                    .map(present -> new ExpiredVersions.Expired(expired.version(), present));
+            Optional<FileVersion> present = bucket.versions().find(old.key(), Optional.empty());
+            // While the formerly newest version exists, the old one cannot have been current. So this read comes
+            // second.
+            boolean wasAlwaysOld = bucket.versions()
+                    .find(old.key(), Optional.of(expired.newest().version()))
+                    .isPresent();
+            return present.filter(any -> wasAlwaysOld)
+                    .map(newest -> new ExpiredVersions.Expired(expired.version(), newest.file()));
         } catch (KeplerException failure) {
             note(failure);
             return Optional.empty();

@@ -227,6 +227,19 @@ class LifecycleWalkTest {
     }
 
     @Test
+    void aVersionThatIsRestoredAndReplacedDuringTheWalkStays() throws Exception {
+        Bucket bucket = withRules(ANN.newVersionedBucket(), NONCURRENT);
+        VersionId newer = put(bucket, "a", "a").get(1).version();
+
+        walk(bucket, 5, () -> {
+            bucket.versions().delete("a", newer, DeleteOptions.defaults());
+            return bucket.put("a", new byte[9]);
+        });
+
+        assertThat(versions(bucket)).containsExactly("a 9", "a 0");
+    }
+
+    @Test
     void aWalkStopsWhenItsRulesAreDeleted() throws Exception {
         Bucket bucket = withRules(ANN.newBucket(), CURRENT);
         put(bucket, "a", "b", "c", "d");
