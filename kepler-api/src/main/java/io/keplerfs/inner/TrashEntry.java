@@ -7,7 +7,6 @@ import io.keplerfs.Notes;
 import io.keplerfs.values.VersionId;
 import io.keplerfs.work.Hashes;
 import java.nio.ByteBuffer;
-import java.util.Optional;
 import org.jspecify.annotations.NullMarked;
 
 /**
@@ -79,15 +78,12 @@ public final class TrashEntry {
 
     /**
      * Whether the current file of a key is another one than the original of its entry. The ids of earlier releases and of restores name no
-     * original. Then the times of the cluster decide, because an original is older than its copy.
+     * original. Then the times decide, because an original is older than its copy.
      *
      * @param file must have been read after the entry
      */
-    public static boolean isSupersededBy(
-            VersionId entry, Optional<Long> entryMillis, VersionId file, Optional<Long> fileMillis) {
-        return namesOriginal(entry)
-                ? !isCopyOf(entry, file)
-                : fileMillis.isPresent() && fileMillis.get() > entryMillis.orElse(Long.MAX_VALUE);
+    public static boolean isSupersededBy(VersionId entry, VersionId file, boolean isFileLater) {
+        return namesOriginal(entry) ? !isCopyOf(entry, file) : isFileLater;
     }
 
     private static boolean namesOriginal(VersionId entry) {

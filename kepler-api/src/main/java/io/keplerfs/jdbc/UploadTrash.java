@@ -267,7 +267,9 @@ final class UploadTrash {
             FileInfo file = files.find(entry.key()).orElse(null);
             if (file != null
                     && TrashEntry.isSupersededBy(
-                            entry.version(), writtenMillis(entry), file.version(), writtenMillis(file))) {
+                            entry.version(),
+                            file.version(),
+                            StateDate.isWrittenAfter(file, writtenMillis(file), entry, writtenMillis(entry)))) {
                 try {
                     var unused = trash.annotate(
                             entry.key(),

@@ -96,6 +96,20 @@ public record StateDate(Instant time, Writer writer) {
                 : new StateDate(file.modifiedAt(), Writer.USER);
     }
 
+    /**
+     * Whether a file was written after another one. The times of the cluster tell that. A restored file has none or that of its restore, so
+     * its date counts too.
+     *
+     * @param laterMillis the time of the cluster at which that file was written, if it has one
+     */
+    public static boolean isWrittenAfter(
+            FileInfo later, Optional<Long> laterMillis, FileInfo earlier, Optional<Long> earlierMillis) {
+        StateDate earlierDate = of(earlier, Instant.MIN);
+        boolean isRestored = earlierMillis.isEmpty() || earlierDate.writer != Writer.USER;
+        return laterMillis.orElse(0L) > earlierMillis.orElse(Long.MAX_VALUE)
+                || (isRestored && of(later, Instant.MIN).time.isAfter(earlierDate.time));
+    }
+
     /** Whether {@link #idOfRestored} has made this id. */
     public static boolean isOfRestored(String bucket, String key, VersionId id) {
         return id.notBeforeMillis().stream().anyMatch(millis -> markIn(id, bucket, key, millis) <= 1);

@@ -70,7 +70,13 @@ public record TrashEntries(Views views, BucketCatalog buckets, CurrentVersionRea
                 .thenApply(value -> StoredVersion.current(value)
                         .filter(current -> TrashEntry.isReservation(entry.info(register))
                                 || TrashEntry.isSupersededBy(
-                                        entry.id(), millisOf(entry), current.id(), millisOf(current)))
+                                        entry.id(),
+                                        current.id(),
+                                        StateDate.isWrittenAfter(
+                                                current.info(file),
+                                                millisOf(current),
+                                                entry.info(register),
+                                                millisOf(entry))))
                         .map(StoredVersion::id));
         return findTrash(swept.bucket(), views.isOutside(), deadline.left())
                 .thenCompose(found -> found.map(

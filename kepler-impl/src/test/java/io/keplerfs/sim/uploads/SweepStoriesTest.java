@@ -1057,6 +1057,38 @@ class SweepStoriesTest {
         assertThatNoFormerFileReturns();
     }
 
+    /** The restore comes before any sweep has marked the entry, and brings the trash back last. */
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void aFormerFileStaysInTheTrashAlthoughItWasRestoredWithoutAMark(boolean isByHand) {
+        oneFileLosesItsRow();
+        call(sweeper::sweep);
+        FileInfo lost = call(() -> trash.find("documents/unused")).orElseThrow();
+        world.pass(ofMinutes(2));
+        FileInfo later = call(this::reuseKey);
+        world.pass(ofMinutes(2));
+
+        call(() -> {
+            long nowMillis = trash.put("other", new byte[1]).modifiedAt().toEpochMilli();
+            trash.delete("other");
+            trash.delete(lost.key());
+            return trash.put(
+                    lost.key(),
+                    new byte[1],
+                    isByHand
+                            ? PutOptions.defaults()
+                                    .withVersion(StateDate.idOfRestored(
+                                            trash.name(), lost.key(), lost.modifiedAt(), nowMillis, false))
+                            : PutOptions.defaults()
+                                    .withVersion(VersionId.notBefore(
+                                            lost.modifiedAt().toEpochMilli(), 7))
+                                    .withRestored(lost.modifiedAt(), false));
+        });
+        call(() -> removeByEtag(later));
+
+        assertThatNoFormerFileReturns();
+    }
+
     /** The copy in the trash is then younger than the file that has replaced its original. */
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
