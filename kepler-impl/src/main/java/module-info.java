@@ -43,6 +43,7 @@ module io.keplerfs.impl {
     requires static spring.test;
     requires static spring.tx;
     requires static spring.web;
+    requires static spring.webmvc;
 
     exports io.keplerfs.micrometer;
     exports io.keplerfs.spring;

@@ -8,7 +8,6 @@ import io.keplerfs.NotFoundException;
 import io.keplerfs.PreconditionFailedException;
 import io.keplerfs.UnavailableException;
 import io.keplerfs.spring.serving.UserErrors;
-import jakarta.servlet.http.HttpServletResponse;
 import java.io.FileNotFoundException;
 import java.io.UncheckedIOException;
 import java.util.Set;
@@ -28,8 +27,11 @@ import org.springframework.web.bind.annotation.ExceptionHandler;
 
 /**
  * Answers a {@link KeplerException} that no handler of the application takes with problem details (RFC 9457). The message of the
- * exception names nodes, buckets and paths, so only the log gets it.
+ * exception names nodes, buckets and paths, so only the log gets it. An advice of the application without an order comes first too,
+ * because it is declared earlier.
  */
+@ControllerAdvice
+@Order(Ordered.LOWEST_PRECEDENCE)
 final class KeplerExceptionHandler {
     /** These only carry a cause. With any other exception around it, the application has given the failure a meaning of its own. */
     private static final Set<Class<?>> CARRIERS = Set.of(
@@ -40,37 +42,9 @@ final class KeplerExceptionHandler {
 
     private static final Logger log = LoggerFactory.getLogger(KeplerExceptionHandler.class);
 
-    private KeplerExceptionHandler() {}
-
-    /** For Spring MVC. An advice of the application without an order comes first too, because it is declared earlier. */
-    @ControllerAdvice
-    @Order(Ordered.LOWEST_PRECEDENCE)
-    static final class ForServlets {
-        @ExceptionHandler(KeplerException.class)
-        ResponseEntity<ProblemDetail> handle(Exception thrown, HttpServletResponse response) throws Exception {
-            if (response.isCommitted()) {
-                throw thrown; // The server breaks the connection. A problem would become part of the file.
-            }
-            ResponseEntity<ProblemDetail> problem = answer(thrown);
-            if (response.containsHeader(HttpHeaders.CONTENT_LENGTH) || response.containsHeader(HttpHeaders.ETAG)) {
-                response.reset(); // These describe a file whose first read has failed.
-            }
-            return problem;
-        }
-    }
-
-    /** For WebFlux. */
-    @ControllerAdvice
-    @Order(Ordered.LOWEST_PRECEDENCE)
-    static final class ForWebFlux {
-        @ExceptionHandler(KeplerException.class)
-        ResponseEntity<ProblemDetail> handle(Exception thrown) throws Exception {
-            return answer(thrown);
-        }
-    }
-
     /** @throws Exception the given one, if it is not ours to answer. Spring then goes on as if there were no handler */
-    private static ResponseEntity<ProblemDetail> answer(Exception thrown) throws Exception {
+    @ExceptionHandler(KeplerException.class)
+    ResponseEntity<ProblemDetail> handle(Exception thrown) throws Exception {
         Throwable cause = thrown;
         while (cause != null && CARRIERS.contains(cause.getClass())) {
             cause = cause.getCause();

@@ -1,6 +1,7 @@
 package io.keplerfs.spring;
 
 import io.keplerfs.KeplerCluster;
+import io.keplerfs.spring.serving.BrokenDownloads;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnWebApplication;
@@ -25,17 +26,21 @@ final class WebConfiguration {
     }
 
     @Bean
-    @ConditionalOnWebApplication(type = ConditionalOnWebApplication.Type.SERVLET)
+    @ConditionalOnWebApplication
     @Conditional(WantsProblems.class)
-    KeplerExceptionHandler.ForServlets keplerExceptionHandler() {
-        return new KeplerExceptionHandler.ForServlets();
+    KeplerExceptionHandler keplerExceptionHandler() {
+        return new KeplerExceptionHandler();
     }
 
-    @Bean
-    @ConditionalOnWebApplication(type = ConditionalOnWebApplication.Type.REACTIVE)
-    @Conditional(WantsProblems.class)
-    KeplerExceptionHandler.ForWebFlux keplerReactiveExceptionHandler() {
-        return new KeplerExceptionHandler.ForWebFlux();
+    /** Loading this class needs Spring MVC. */
+    @Configuration(proxyBeanMethods = false)
+    @ConditionalOnClass(name = "org.springframework.web.servlet.HandlerExceptionResolver")
+    @ConditionalOnWebApplication(type = ConditionalOnWebApplication.Type.SERVLET)
+    static final class ForServlets {
+        @Bean
+        BrokenDownloads keplerBrokenDownloads() {
+            return new BrokenDownloads();
+        }
     }
 
     static final class WantsProblems implements Condition {

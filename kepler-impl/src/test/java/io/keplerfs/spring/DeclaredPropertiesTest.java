@@ -70,11 +70,11 @@ class DeclaredPropertiesTest {
 
         web.withPropertyValues(PROBLEMS + "=false")
                 .run(application -> assertThat(application)
-                        .doesNotHaveBean(KeplerExceptionHandler.ForServlets.class)
+                        .doesNotHaveBean(KeplerExceptionHandler.class)
                         .hasBean("keplerHealthIndicator"));
         web.withPropertyValues(HEALTH + "=false")
                 .run(application -> assertThat(application)
                         .doesNotHaveBean(HealthIndicator.class)
-                        .hasSingleBean(KeplerExceptionHandler.ForServlets.class));
+                        .hasSingleBean(KeplerExceptionHandler.class));
     }
 }

@@ -10,6 +10,7 @@ import io.keplerfs.InvalidRequestException;
 import io.keplerfs.NotFoundException;
 import io.keplerfs.PreconditionFailedException;
 import io.keplerfs.UnavailableException;
+import io.keplerfs.spring.serving.BrokenDownloads;
 import io.keplerfs.values.VersionId;
 import java.io.UncheckedIOException;
 import java.time.Duration;
@@ -19,6 +20,7 @@ import org.junit.jupiter.api.Test;
 import org.springframework.http.HttpStatus;
 import org.springframework.http.ProblemDetail;
 import org.springframework.http.ResponseEntity;
+import org.springframework.mock.web.MockHttpServletRequest;
 import org.springframework.mock.web.MockHttpServletResponse;
 import org.springframework.web.server.ResponseStatusException;
 
@@ -26,7 +28,7 @@ import org.springframework.web.server.ResponseStatusException;
 class KeplerExceptionHandlerTest {
     private static final String INTERNAL = "node-c at 10.0.0.3";
 
-    private final KeplerExceptionHandler.ForServlets handler = new KeplerExceptionHandler.ForServlets();
+    private final KeplerExceptionHandler handler = new KeplerExceptionHandler();
     private final MockHttpServletResponse response = new MockHttpServletResponse();
 
     @Test
@@ -53,7 +55,7 @@ class KeplerExceptionHandlerTest {
                 UnavailableException.noSpace(INTERNAL, null),
                 507);
         for (Map.Entry<Exception, Integer> expected : statuses.entrySet()) {
-            ResponseEntity<ProblemDetail> problem = handler.handle(expected.getKey(), response);
+            ResponseEntity<ProblemDetail> problem = handler.handle(expected.getKey());
             assertThat(problem.getStatusCode().value()).isEqualTo(expected.getValue());
             assertThat(problem.toString()).doesNotContain(INTERNAL);
         }
@@ -62,28 +64,25 @@ class KeplerExceptionHandlerTest {
     @Test
     void retryAfterIsRoundedUp() throws Exception {
         Exception busy = new UnavailableException(INTERNAL, Duration.ofMillis(1200), null);
-        assertThat(handler.handle(busy, response).getHeaders().getFirst("Retry-After"))
-                .isEqualTo("2");
+        assertThat(handler.handle(busy).getHeaders().getFirst("Retry-After")).isEqualTo("2");
     }
 
     @Test
     void anExceptionOfTheApplicationKeepsItsMeaning() {
         Exception own = new ResponseStatusException(HttpStatus.GONE, "sold", new NotFoundException(INTERNAL));
-        assertThatThrownBy(() -> handler.handle(own, response)).isSameAs(own);
+        assertThatThrownBy(() -> handler.handle(own)).isSameAs(own);
     }
 
     @Test
-    void aProblemIsNeverAppendedToAFile() {
-        response.setCommitted(true);
-        Exception broken = new UnavailableException(INTERNAL);
-        assertThatThrownBy(() -> handler.handle(broken, response)).isSameAs(broken);
-    }
-
-    @Test
-    void aProblemDoesNotKeepTheHeadersOfAFile() throws Exception {
+    void anErrorKeepsTheHeadersOfFiltersButNotThoseOfItsFile() {
         response.setContentLength(5);
         response.setHeader("ETag", "\"1\"");
-        handler.handle(new UnavailableException(INTERNAL), response);
-        assertThat(response.getHeaderNames()).isEmpty();
+        response.setHeader("Cache-Control", "max-age=60");
+        response.setHeader("Access-Control-Allow-Origin", "*");
+
+        new BrokenDownloads()
+                .resolveException(new MockHttpServletRequest(), response, null, new UnavailableException(INTERNAL));
+
+        assertThat(response.getHeaderNames()).containsExactly("Access-Control-Allow-Origin");
     }
 }
