@@ -19,7 +19,7 @@ import java.util.function.Consumer;
  * }</pre>
  *
  * <p>A repeated import copies only what has changed at the source. It replaces only files that an import from the same address and bucket
- * has written or found equal, and that nobody has changed since. A file that was deleted in the cluster is copied again. See docs/reference/s3.md.
+ * has written or found equal, and that nobody has changed since. A file that was deleted in the cluster is copied again, unless you choose {@link #withExistingOnly}. See docs/reference/s3.md.
  */
 public final class BucketImport {
     /** The number of objects at a time, unless {@link #withParallelism} sets another. */
@@ -55,7 +55,7 @@ public final class BucketImport {
         DELETED,
         /** The object is damaged, or a call for it has failed. */
         FAILED,
-        /** The source has listed the object, and deleted it before the import could read it. */
+        /** The source has listed the object, and deleted it before the import could read it. Or the import {@linkplain BucketImport#isExistingOnly adds no files}. */
         SKIPPED
     }
 
@@ -87,7 +87,7 @@ public final class BucketImport {
             return counts.getOrDefault(outcome, 0L);
         }
 
-        /** Whether the bucket has every object that the source has listed and not deleted since: no key has failed, and no file was kept. */
+        /** Whether the bucket has every object that the source has listed and that was not skipped: no key has failed, and no file was kept. */
         public boolean isComplete() {
             return count(Outcome.FAILED) == 0 && count(Outcome.KEPT) == 0;
         }
@@ -99,6 +99,7 @@ public final class BucketImport {
     private String prefix = "";
     private boolean overwrites;
     private boolean deletes;
+    private boolean existingOnly;
     private boolean dryRun;
     private boolean checksums = true;
     private boolean holds = true;
@@ -155,6 +156,11 @@ public final class BucketImport {
     /** Sets {@link #deletes()}. */
     public BucketImport withDelete(boolean value) {
         return with(changed -> changed.deletes = value);
+    }
+
+    /** Sets {@link #isExistingOnly()}. */
+    public BucketImport withExistingOnly(boolean value) {
+        return with(changed -> changed.existingOnly = value);
     }
 
     /** Sets {@link #isDryRun()}. */
@@ -215,6 +221,11 @@ public final class BucketImport {
         return deletes;
     }
 
+    /** Whether it {@linkplain Outcome#SKIPPED skips} each key without a file, so that no deleted file comes back. Default: false. */
+    public boolean isExistingOnly() {
+        return existingOnly;
+    }
+
     /** Whether it only tells what it would do. It asks for the headers of each object that it would fetch, and checks no content. Default: false. */
     public boolean isDryRun() {
         return dryRun;
@@ -258,6 +269,7 @@ public final class BucketImport {
         copy.prefix = prefix;
         copy.overwrites = overwrites;
         copy.deletes = deletes;
+        copy.existingOnly = existingOnly;
         copy.dryRun = dryRun;
         copy.checksums = checksums;
         copy.holds = holds;

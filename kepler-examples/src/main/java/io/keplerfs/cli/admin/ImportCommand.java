@@ -80,6 +80,11 @@ public final class ImportCommand extends ClientCommand implements ErrorReport.Wi
     @Option(names = "--overwrite", description = "Also replace files that were written or changed in this cluster.")
     private boolean overwrite;
 
+    @Option(
+            names = "--existing",
+            description = "Skip the keys that have no file here, so that no deleted file comes back.")
+    private boolean existing;
+
     @Option(names = "--dry-run", description = "List what would happen, and change nothing.")
     private boolean dryRun;
 
@@ -121,6 +126,7 @@ public final class ImportCommand extends ClientCommand implements ErrorReport.Wi
                 .withPrefix(prefix)
                 .withDelete(delete)
                 .withOverwrite(overwrite)
+                .withExistingOnly(existing)
                 .withDryRun(dryRun)
                 .withTags(tags)
                 .withHolds(!noHolds)

@@ -41,7 +41,9 @@ record ObjectImport(
 
     Result ofObject(S3Source.Listed object, Optional<FileInfo> present) throws IOException {
         if (present.isEmpty()) {
-            return copy(object, PutOptions.ifAbsent());
+            return options.isExistingOnly()
+                    ? new Result(object.key(), Outcome.SKIPPED, 0, "the bucket has no such file")
+                    : copy(object, PutOptions.ifAbsent());
         }
         FileInfo file = present.get();
         Optional<ImportMark> mark = ImportMark.in(file, source.address());

@@ -591,6 +591,22 @@ class BucketImportTest {
         assertThat(results.get("a").detail()).contains("s3:GetBucketObjectLockConfiguration", "--no-holds");
     }
 
+    @Test
+    void anImportOfExistingFilesAddsTheirHoldsAndBringsNoDeletedFileBack() throws IOException {
+        source.hasObjectLock = true;
+        for (String key : List.of("deleted", "held")) {
+            source.put(key, "x").headers = Map.of("x-amz-object-lock-legal-hold", "ON");
+        }
+        assertThat(run(plain.withHolds(false))).isEqualTo("deleted COPIED, held COPIED");
+        photos.delete("deleted");
+        allowHolds();
+
+        assertThat(run(plain.withExistingOnly(true))).isEqualTo("deleted SKIPPED, held RETAGGED");
+
+        assertThat(photos.find("deleted")).isEmpty();
+        assertThat(file("held").notes().hold().legal()).isTrue();
+    }
+
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
     void withoutHoldsAnImportNeitherAsksForThemNorCopiesThem(boolean hidesLocks) throws IOException {
