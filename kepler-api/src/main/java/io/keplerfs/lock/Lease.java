@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
  * <pre>{@code
  * LeaseOptions options = LeaseOptions.of("host-a", Duration.ofSeconds(15)).withPatience(Duration.ofMinutes(1));
  * try (Lease lease = Lease.acquire(bucket, "import.lock", options)) {
- *     lease.keepRenewing(renewals, lost -> job.stop());
+ *     lease.keepRenewing(renewals, lost -> job.stop()); // run() must then throw, and return no partial result
  *     byte[] result = job.run();
  *     bucket.put("result", result, PutOptions.defaults().withFencingToken(lease.token()));
  * }
