@@ -20,6 +20,14 @@ public class FakeViews implements ClusterViews {
     /** Whether the draining member is evicted before it has finished. */
     public boolean evictsInstead;
 
+    /** Whether there is also a dead owner, which a shrink evicts. */
+    public boolean hasDeadOwner;
+
+    /** The nodes that were drained before the test. */
+    public final List<NodeId> drained = new ArrayList<>(List.of(GONE));
+
+    private boolean isShrinking;
+
     /** After a shrink has begun, so many more views still show the draining member. */
     private int viewsUntilShrunk = Integer.MAX_VALUE;
 
@@ -42,17 +50,20 @@ public class FakeViews implements ClusterViews {
             return CompletableFuture.completedFuture(new ViewStatus(0, false, 0, 0, List.of(), List.of(), obstacle));
         }
         boolean hasShrunk = viewsUntilShrunk-- <= 0;
-        return CompletableFuture.completedFuture(new ViewStatus(
-                7,
-                true,
-                3,
-                0,
-                List.of(
-                                new ViewStatus.Member(ONE, "node-a", "", 1, ViewStatus.State.ACTIVE, -1),
-                                new ViewStatus.Member(TWO, "node-b", "east", 2, ViewStatus.State.DRAINING, 12))
-                        .subList(0, hasShrunk ? 1 : 2),
-                hasShrunk && !evictsInstead ? List.of(GONE, TWO) : List.of(GONE),
-                obstacle));
+        List<ViewStatus.Member> members = new ArrayList<>();
+        members.add(new ViewStatus.Member(ONE, "node-a", "", 1, ViewStatus.State.ACTIVE, -1));
+        List<NodeId> departed = new ArrayList<>(drained);
+        if (!hasShrunk) {
+            members.add(new ViewStatus.Member(TWO, "node-b", "east", 2, ViewStatus.State.DRAINING, 12));
+        } else if (!evictsInstead) {
+            departed.add(TWO);
+        }
+        if (hasDeadOwner && !isShrinking) {
+            members.add(
+                    new ViewStatus.Member(new NodeId(new UUID(0, 4)), "node-c", "", 1, ViewStatus.State.ACTIVE, -1));
+        }
+        return CompletableFuture.completedFuture(
+                new ViewStatus(hasDeadOwner && isShrinking ? 8 : 7, true, 3, 0, members, departed, obstacle));
     }
 
     @Override
@@ -63,6 +74,7 @@ public class FakeViews implements ClusterViews {
     @Override
     public CompletableFuture<Void> drainAllButAsync(List<NodeId> nodes) {
         viewsUntilShrunk = 2;
+        isShrinking = true;
         return note("keep " + nodes);
     }
 

@@ -10,6 +10,7 @@ import java.io.IOException;
 import java.lang.reflect.Proxy;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -25,6 +26,8 @@ class RepairWaitTest {
     private RepairReport report = new RepairReport(IDLE, List.of());
     private MissingFiles missing = new MissingFiles(0, List.of(), Optional.empty(), List.of());
     private boolean settled = true;
+    private List<ViewStatus.Member> owners = List.of();
+    private String awaited = "";
     private long epoch = 7;
     private int seconds;
 
@@ -44,7 +47,7 @@ class RepairWaitTest {
             @Override
             public CompletableFuture<ViewStatus> statusAsync() {
                 return CompletableFuture.completedFuture(
-                        new ViewStatus(epoch, settled, 3, 0, List.of(), List.of(), ""));
+                        new ViewStatus(epoch, settled, 3, 0, owners, List.of(), awaited));
             }
         };
         RepairWait.poll(repair, views, (now, state) -> told.add(state), state -> {
@@ -88,6 +91,25 @@ class RepairWaitTest {
                 .isInstanceOf(CorruptFileException.class)
                 .hasMessageContaining("kepler repair missing");
         assertThat(seconds).isEqualTo(30);
+    }
+
+    @Test
+    void itWaitsForComparisonsThatBringInlineFiles() throws IOException {
+        owners = Collections.nCopies(3, new ViewStatus.Member(SILENT, "node", "", 1, ViewStatus.State.ACTIVE, -1));
+        awaited = "node-c compares its files with the other owners";
+        run(() -> awaited = seconds < 100 ? awaited : "");
+
+        assertThat(seconds).isEqualTo(100 + RepairWait.QUIET_POLLS);
+        assertThat(told).first().asString().contains("compares its files");
+    }
+
+    @Test
+    void itDoesNotWaitForFurtherOwners() throws IOException {
+        owners = Collections.nCopies(2, new ViewStatus.Member(SILENT, "node", "", 1, ViewStatus.State.ACTIVE, -1));
+        awaited = "2 of 3 nodes own data";
+        run(() -> assertThat(seconds).isLessThanOrEqualTo(RepairWait.QUIET_POLLS));
+
+        assertThat(seconds).isEqualTo(RepairWait.QUIET_POLLS);
     }
 
     @Test

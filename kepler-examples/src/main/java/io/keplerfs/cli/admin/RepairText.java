@@ -116,9 +116,12 @@ public final class RepairText {
         } else if (busy.stream().anyMatch(RepairText::isPaused)) {
             return "Copies are paused, so some chunks keep fewer replicas than wanted. To continue, run 'kepler repair resume queue'.";
         }
-        return busy.isEmpty()
+        if (!busy.isEmpty()) {
+            return "Some chunks have fewer replicas than wanted, or are moving. Keep all nodes running until 'kepler repair --wait' has succeeded.";
+        }
+        return view.obstacle().isEmpty()
                 ? "No listed node has a replica to repair."
-                : "Some chunks have fewer replicas than wanted, or are moving. Keep all nodes running until 'kepler repair --wait' has succeeded.";
+                : "No listed node has a chunk to copy, but the cluster is not redundant: " + view.obstacle();
     }
 
     private static boolean isPaused(RepairStatus node) {

@@ -7,7 +7,10 @@ import io.keplerfs.values.NodeId;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
+import java.util.StringJoiner;
+import java.util.stream.Collectors;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
@@ -16,7 +19,7 @@ import picocli.CommandLine.Option;
         name = "shrink",
         description = {
             "Moves all data to some nodes, and removes the others from the cluster.",
-            "Returns when the others can be stopped and their disks wiped. With fewer nodes than the replication factor, files have fewer replicas."
+            "Returns when the others can be stopped, and says whose disks can be wiped. With fewer nodes than the replication factor, files have fewer replicas."
         },
         footer = {"", "Examples:", "  kepler shrink --keep node-a"})
 public final class ShrinkCommand extends ViewCommand {
@@ -36,12 +39,13 @@ public final class ShrinkCommand extends ViewCommand {
         }
         views.drainAllBut(kept);
         beginWait("begun to drain the other nodes");
-        String leaving = before.labels(before.members().stream()
+        List<NodeId> leaving = before.members().stream()
                 .map(ViewStatus.Member::id)
                 .filter(id -> !kept.contains(id))
-                .toList());
+                .toList();
         if (!leaving.isEmpty()) {
-            output().note("draining " + leaving + ". Keep all nodes running until this command has ended");
+            output().note("draining " + before.labels(leaving)
+                    + ". Keep all nodes running until this command has ended");
         }
         try {
             views.awaitShrinkTo(kept, before, new DrainProgress(output()::note, System::nanoTime));
@@ -51,10 +55,28 @@ public final class ShrinkCommand extends ViewCommand {
         if (leaving.isEmpty()) {
             return "The cluster has no other members, so no node was drained. Keep the disk of any former member that is not listed as drained and removed.";
         }
-        output().note("these nodes have handed over all data, and can be stopped: " + leaving);
-        return "Stop the removed nodes (" + leaving
-                + ") and disable their services, because a node joins the cluster again if it restarts. You may then wipe their disks."
+        return adviceForDisks(before, leaving, views.status())
                 + fewerReplicas(Set.copyOf(kept).size(), before.replicationFactor());
+    }
+
+    /** The autopilot lets a shrink evict dead owners, which hand over nothing. */
+    private String adviceForDisks(ViewStatus before, List<NodeId> leaving, ViewStatus after) {
+        Map<Boolean, List<NodeId>> byDrain =
+                leaving.stream().collect(Collectors.partitioningBy(after.departed()::contains));
+        String drained = before.labels(byDrain.getOrDefault(true, List.of()));
+        String evicted = before.labels(byDrain.getOrDefault(false, List.of()));
+        StringJoiner advice = new StringJoiner("\n");
+        if (!drained.isEmpty()) {
+            output().note("these nodes have handed over all data, and can be stopped: " + drained);
+            advice.add(
+                    "Stop the removed nodes (" + drained
+                            + ") and disable their services, because a node joins the cluster again if it restarts. You may then wipe their disks.");
+        }
+        if (!evicted.isEmpty()) {
+            advice.add("These nodes may not have handed over their data: " + evicted
+                    + ". Keep their disks until 'kepler repair --wait' has succeeded.");
+        }
+        return advice.toString();
     }
 
     private static String fewerReplicas(int nodes, int wanted) {

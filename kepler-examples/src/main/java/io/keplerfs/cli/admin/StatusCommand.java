@@ -64,7 +64,7 @@ public final class StatusCommand extends ClientCommand {
             paramLabel = "NODES",
             description =
                     "First wait until this many nodes own data, and any one of them can be stopped without losing a "
-                            + "file or refusing a write. Returns at once if the answering node was drained, and fails if that node has failed.")
+                            + "file or refusing a write. Fails if the answering node has failed, or if it was drained and too few members remain.")
     private int redundantNodes;
 
     @Override
@@ -170,21 +170,29 @@ public final class StatusCommand extends ClientCommand {
         String told = "";
         while (true) {
             String reason;
+            boolean isFutile = false;
             Optional<NodeHealth> health = Optional.empty();
             try {
                 ClusterStatus status = cluster.status();
                 health = Optional.of(status.health());
                 ViewStatus view = ClusterAdmin.of(cluster).views().status();
-                reason = obstacle(view, status.self());
+                reason = obstacle(view);
                 if (reason.isEmpty()) {
                     return view;
                 }
+                // A stop hook runs this command on the drained node too, and must not wait for nodes that nobody will
+                // add.
+                isFutile = view.departed().contains(status.self())
+                        && view.members().size() < redundantNodes;
             } catch (UnavailableException starting) {
                 reason = String.valueOf(starting.getMessage());
             }
             if (health.isPresent() && !health.get().live()) {
                 throw new UnavailableException("the answering node has failed, so waiting does not help. Restart it: "
                         + health.get().reason());
+            } else if (isFutile) {
+                throw new UnavailableException(
+                        "the answering node was drained and can be stopped, but no other one: only " + reason);
             }
             if (!reason.equals(told)) {
                 environment().err().println(Visible.text("waiting: " + reason));
@@ -194,11 +202,7 @@ public final class StatusCommand extends ClientCommand {
         }
     }
 
-    private String obstacle(ViewStatus view, NodeId answering) {
-        if (view.departed().contains(answering)) {
-            // A drained node owns nothing, so nobody needs to wait before it is stopped.
-            return "";
-        }
+    private String obstacle(ViewStatus view) {
         long owners = view.members().stream()
                 .filter(member -> member.state() == ViewStatus.State.ACTIVE)
                 .count();

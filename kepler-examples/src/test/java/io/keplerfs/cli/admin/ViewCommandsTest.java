@@ -35,6 +35,28 @@ class ViewCommandsTest {
     }
 
     @Test
+    void aShrinkAllowsNoWipeOfANodeThatItHasEvicted() {
+        terminal.cluster().views().hasDeadOwner = true;
+
+        Result shrunk = terminal.run("shrink", "--keep", "node-a");
+
+        assertThat(shrunk.out())
+                .containsSubsequence(
+                        "Stop the removed nodes (node-b)", "wipe their disks", "node-c", "Keep their disks");
+        assertThat(shrunk.err()).doesNotContain("can be stopped: node-b, node-c");
+    }
+
+    @Test
+    void aDrainedNodeDoesNotCallTheOthersRedundantUnchecked() throws Exception {
+        terminal.cluster().views().drained.add(terminal.cluster().status().self());
+
+        Result result = terminal.run("status", "--await-redundant", "3");
+
+        assertThat(result.exitCode()).isEqualTo(5);
+        assertThat(result.err()).contains("was drained", "1 of 3 nodes own data");
+    }
+
+    @Test
     void aShrinkThatFailsOrDrainsNobodyAllowsNoWipe() {
         terminal.cluster().views().evictsInstead = true;
         Result failed = terminal.run("shrink", "--keep", "node-a");
