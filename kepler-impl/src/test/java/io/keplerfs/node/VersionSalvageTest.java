@@ -29,6 +29,7 @@ import io.keplerfs.backend.disk.DiskStore;
 import io.keplerfs.backend.disk.directory.DiskOptions;
 import io.keplerfs.cluster.register.value.RegisterValue;
 import io.keplerfs.files.format.BucketRecord;
+import io.keplerfs.inner.UploadPath;
 import io.keplerfs.spi.Ballot;
 import io.keplerfs.spi.RegisterRow;
 import io.keplerfs.spi.Store;
@@ -147,6 +148,38 @@ class VersionSalvageTest {
             assertThat(first).hasSize(24).containsOnly(Outcome.RESTORED).isEqualTo(verified);
             assertThat(second).hasSize(24).containsOnly(Outcome.ALREADY_PRESENT);
             assertThat(salvage.summary().unreadable()).isEmpty();
+        }
+    }
+
+    /** The name of this bucket sorts after that of its trash. */
+    @Test
+    void theMarkerOfASweptFileLeavesItsCopyInTheTrash() throws IOException {
+        String trash = new UploadPath("uploads", "").trash();
+        try (KeplerNode lost = start("lost")) {
+            lost.cluster().createBucket("uploads", BucketSettings.DEFAULTS.withVersioning(Versioning.ON));
+            Bucket uploads = lost.cluster().bucket("uploads");
+            for (String key : List.of("expired", "kept")) {
+                FileInfo file = uploads.put(key, new byte[1]);
+                uploads.delete(key);
+                if (key.equals("expired")) {
+                    uploads.versions().delete(key, file.version(), DeleteOptions.defaults());
+                }
+            }
+            lost.cluster().createBucket(trash, BucketSettings.DEFAULTS.withNote(UploadPath.TRASH_MARK, "uploads"));
+            Bucket entries = lost.cluster().bucket(trash);
+            entries.put("expired", new byte[1]);
+            entries.put("kept", new byte[1]);
+        }
+
+        try (Salvage salvage = Salvage.open(List.of(home.resolve("lost")));
+                KeplerNode fresh = start("fresh")) {
+            salvage.restoreInto(fresh.cluster(), result -> {});
+
+            for (String key : List.of("expired", "kept")) {
+                assertThat(fresh.cluster().bucket(trash).find(key).map(FileInfo::notes))
+                        .as(key)
+                        .contains(Notes.NONE);
+            }
         }
     }
 

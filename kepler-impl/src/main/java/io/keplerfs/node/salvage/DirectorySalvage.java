@@ -17,6 +17,7 @@ import io.keplerfs.base.notes.ReservedNotes;
 import io.keplerfs.cluster.register.value.Summary;
 import io.keplerfs.files.lookup.SalvagedVersion;
 import io.keplerfs.files.lookup.SalvagedVersionReader;
+import io.keplerfs.inner.UploadPath;
 import io.keplerfs.restore.RestorePlan;
 import io.keplerfs.restore.UserFiles;
 import io.keplerfs.spi.RegisterKey;
@@ -432,7 +433,11 @@ final class DirectorySalvage implements Salvage {
 
     private void restore(KeplerCluster cluster, boolean appliesSettings, boolean isDrill, Consumer<Result> listener)
             throws IOException {
-        for (Map.Entry<String, BucketSettings> bucket : buckets.entrySet()) {
+        // A marker is restored by a delete, which would also delete or supersede its key in a trash. So the trashes
+        // come last.
+        for (Map.Entry<String, BucketSettings> bucket : buckets.entrySet().stream()
+                .sorted(Comparator.comparing(entry -> UploadPath.isTrash(entry.getKey())))
+                .toList()) {
             String name = bucket.getKey();
             new BucketRestore(
                             cluster,
