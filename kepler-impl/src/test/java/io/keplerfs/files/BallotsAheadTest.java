@@ -71,6 +71,18 @@ class BallotsAheadTest {
                 .isEmpty();
     }
 
+    /** A node counts only six hours of its downtime. The feed would take its first puts for old ones, once their notes have changed. */
+    @Test
+    void theQuestionOfAStartingNodeTellsItTheTimeOfTheCluster() {
+        VirtualCluster cluster = new VirtualCluster(3, FormatLevel.NEWEST);
+        long laterMillis = cluster.millis() + Duration.ofHours(1).toMillis();
+        cluster.node(1).parts.loop().time().advanceTo(laterMillis);
+
+        cluster.await(cluster.node(2).views.newsAt(cluster.node(1).id(), Duration.ofSeconds(1)));
+
+        assertThat(cluster.node(2).clusterMillis()).isGreaterThanOrEqualTo(laterMillis);
+    }
+
     @Test
     void theFeedTellsWhenAVersionOrADeleteHasHappened() {
         VirtualCluster cluster = afterCrash(new VirtualCluster(3, FormatLevel.NEWEST));
