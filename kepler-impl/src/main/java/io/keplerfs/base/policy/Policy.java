@@ -61,7 +61,7 @@ public final class Policy {
      */
     public static Policy parse(String bucket, String json) {
         try {
-            return new Policy(PolicyJson.statements(bucket, StrictJson.parseQuoted(json)));
+            return new Policy(PolicyJson.newStatements(bucket, StrictJson.parseQuoted(json)));
         } catch (JsonSyntaxException malformed) {
             throw new MalformedPolicyException("the policy is refused: " + malformed.getMessage(), malformed);
         }

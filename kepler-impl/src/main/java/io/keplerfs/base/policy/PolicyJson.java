@@ -53,6 +53,17 @@ final class PolicyJson {
                 .toList();
     }
 
+    /** As {@link #statements}, for a policy that somebody sets now. Each of its restrictions must be able to apply. */
+    static List<Statement> newStatements(String bucket, JsonElement json) {
+        List<Statement> statements = statements(bucket, json);
+        for (JsonObject written : statementsIn(json.getAsJsonObject())) {
+            Statement statement = statement(bucket, written);
+            each(written.get(written.has("Action") ? "Action" : "NotAction"), "Action", action -> action)
+                    .forEach(action -> Restrictions.requireEffect(bucket, statement, action));
+        }
+        return statements;
+    }
+
     static List<JsonObject> statementsIn(JsonObject policy) {
         return oneOrMore(required(policy, "Statement"), "Statement").stream()
                 .map(statement -> object(statement, "a statement"))

@@ -8,11 +8,13 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.common.base.Splitter;
 import io.keplerfs.base.policy.Policy.Verdict;
+import io.keplerfs.gateway.s3.protocol.Operation;
 import java.util.List;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** The JSON here has single quotes, which {@link #parse} replaces. */
@@ -187,6 +189,42 @@ class PolicyTest {
         assertThatThrownBy(() -> of(ALLOW_ALL.replace(good, bad)))
                 .isInstanceOf(MalformedPolicyException.class)
                 .hasMessageContaining(message);
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', quoteCharacter = '"', textBlock = """
+            'Effect':'Deny','Action':'s3:GetObjects'                   | 'Resource':'arn:aws:s3:::photos/*'    | no action of S3
+            'Effect':'Deny','Action':'s3:Remove*'                      | 'Resource':'*'                        | no action of S3
+            'Effect':'Allow','NotAction':'s3:DeleteObjects'            | 'Resource':'*'                        | no action of S3
+            'Effect':'Deny','Action':'s3:DeleteObject'                 | 'Resource':'arn:aws:s3:::photos'      | Add arn:aws:s3:::photos/*
+            'Effect':'Deny','Action':['s3:ListBucket','s3:GetObject']  | 'Resource':'arn:aws:s3:::photos/*'    | s3:ListBucket
+            'Effect':'Deny','Action':'s3:*'                            | 'Resource':'arn:aws:s3:::photos'      |
+            'Effect':'Deny','Action':['s3:ListBucket','s3:GetObject']  | 'Resource':'arn:aws:s3:::photos*'     |
+            'Effect':'Deny','Action':'s3:PutReplicationConfiguration'  | 'Resource':'arn:aws:s3:::photos'      |
+            'Effect':'Deny','Action':'s3:GetObject'                    | 'NotResource':'arn:aws:s3:::photos'   |
+            'Effect':'Allow','Action':['s3:GetObjects','s3:GetObject'] | 'Resource':'arn:aws:s3:::photos'      |
+            """)
+    void aRestrictionThatCannotApplyIsRefusedButStillLoads(String actions, String resources, String message) {
+        String json = ("{'Statement':{'Principal':'*'," + actions + "," + resources + "}}").replace('\'', '"');
+
+        assertThat(Policy.stored("photos", json).isEmpty()).isFalse();
+        if (message == null) {
+            assertThat(parse(json).isEmpty()).isFalse();
+        } else {
+            assertThatThrownBy(() -> parse(json))
+                    .isInstanceOf(MalformedPolicyException.class)
+                    .hasMessageContaining(message);
+        }
+    }
+
+    @ParameterizedTest
+    @EnumSource(Operation.class)
+    void eachOperationCanBeDenied(Operation operation) {
+        for (String action : List.of(operation.action(), operation.actionOnVersion())) {
+            if (action.startsWith("s3:")) {
+                assertThat(of(DENY_ALL.replace("s3:*", action)).denies()).isTrue();
+            }
+        }
     }
 
     @Test
