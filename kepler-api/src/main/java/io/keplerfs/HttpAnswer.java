@@ -28,7 +28,14 @@ import org.jspecify.annotations.Nullable;
  * HttpAnswer answer = HttpAnswer.of(snapshot, request.getMethod(), request::getHeader);
  * response.setStatus(answer.status());
  * answer.headers().forEach(response::setHeader);
- * answer.writeTo(response.getOutputStream());
+ * try {
+ *     answer.writeTo(response.getOutputStream());
+ * } catch (IOException broken) {
+ *     if (response.isCommitted() && response.containsHeader("Content-Length")) {
+ *         response.getOutputStream().close(); // or the error page of the server becomes part of the file
+ *     }
+ *     throw broken;
+ * }
  * }</pre>
  *
  * <p>The response has the stored content type, and the {@code Content-Encoding}, {@code Content-Disposition}, {@code Content-Language}

@@ -440,6 +440,14 @@ class JavadocExamplesIT {
             status = value;
         }
 
+        boolean containsHeader(String name) {
+            return headers.containsKey(name);
+        }
+
+        boolean isCommitted() {
+            return body.size() > 0;
+        }
+
         OutputStream getOutputStream() {
             return body;
         }
@@ -457,7 +465,14 @@ class JavadocExamplesIT {
         HttpAnswer answer = HttpAnswer.of(snapshot, request.getMethod(), request::getHeader);
         response.setStatus(answer.status());
         answer.headers().forEach(response::setHeader);
-        answer.writeTo(response.getOutputStream());
+        try {
+            answer.writeTo(response.getOutputStream());
+        } catch (IOException broken) {
+            if (response.isCommitted() && response.containsHeader("Content-Length")) {
+                response.getOutputStream().close(); // or the error page of the server becomes part of the file
+            }
+            throw broken;
+        }
 
         assertThat(response.status).isEqualTo(206);
         assertThat(response.body.toString(UTF_8)).isEqualTo("el");
