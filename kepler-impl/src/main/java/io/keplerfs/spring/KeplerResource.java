@@ -9,6 +9,7 @@ import io.keplerfs.KeplerCluster;
 import io.keplerfs.KeplerException;
 import io.keplerfs.NotFoundException;
 import io.keplerfs.PutOptions;
+import io.keplerfs.spring.serving.RequestValues;
 import io.keplerfs.text.BucketAndKey;
 import java.io.FileNotFoundException;
 import java.io.IOException;
@@ -35,15 +36,26 @@ import org.springframework.util.StringUtils;
 public final class KeplerResource extends AbstractResource implements WritableResource {
     static final String PROTOCOL = "kepler:";
 
-    /** Spring has a cache of static resources that never expires. So a version must not be kept for ever. */
+    /** Spring has a cache of static resources that never expires, and WebFlux binds no request to its threads. So a version must end. */
     private static final Duration KEEP_VERSION = Duration.ofSeconds(10);
 
     private record Found(FileSnapshot version, long nanos) {}
 
+    /** Keeps the version that was measured. */
+    private static final class Place {
+        final boolean expires;
+        volatile @Nullable Found found;
+
+        Place(boolean expires) {
+            this.expires = expires;
+        }
+    }
+
     private final Bucket bucket;
     private final String key;
     private volatile boolean keepsVersion;
-    private volatile @Nullable Found last;
+    private volatile boolean isLocation;
+    private final Place outsideRequests = new Place(/* expires= */ true);
 
     /** Does no I/O. */
     public KeplerResource(Bucket bucket, String key) {
@@ -74,30 +86,47 @@ public final class KeplerResource extends AbstractResource implements WritableRe
 
     @Override
     public long contentLength() throws IOException {
-        return snapshot().info().sizeBytes();
+        return measured().info().sizeBytes();
     }
 
     @Override
     public long lastModified() throws IOException {
-        return snapshot().info().modifiedAt().toEpochMilli();
+        return measured().info().modifiedAt().toEpochMilli();
     }
 
     /** Opens one version of the file. The stream skips without reading. */
     @Override
     public InputStream getInputStream() throws IOException {
-        return snapshot().stream();
+        FileSnapshot kept = kept();
+        return (kept != null ? kept : current()).stream();
     }
 
-    private FileSnapshot snapshot() throws IOException {
+    /** The version whose length or time a caller learns, and whose bytes it must then get. */
+    private FileSnapshot measured() throws IOException {
+        FileSnapshot version = kept();
+        if (version == null) {
+            version = current();
+            if (keepsVersion) {
+                place().found = new Found(version, System.nanoTime());
+            }
+        }
+        return version;
+    }
+
+    private @Nullable FileSnapshot kept() {
         if (!keepsVersion) {
-            return current();
+            return null;
         }
-        Found found = last;
-        if (found == null || System.nanoTime() - found.nanos() > KEEP_VERSION.toNanos()) {
-            found = new Found(current(), System.nanoTime());
-            last = found;
-        }
-        return found.version();
+        Place place = place();
+        Found found = place.found;
+        return found == null || (place.expires && System.nanoTime() - found.nanos() > KEEP_VERSION.toNanos())
+                ? null
+                : found.version();
+    }
+
+    /** Spring's cache of static resources gives one object to all requests, so each request keeps a version of its own. */
+    private Place place() {
+        return RequestValues.of(this, () -> new Place(/* expires= */ false)).orElse(outsideRequests);
     }
 
     private FileSnapshot current() throws IOException {
@@ -143,19 +172,31 @@ public final class KeplerResource extends AbstractResource implements WritableRe
     /**
      * Replaces the end of the key, after its last slash. Dots have no special meaning in a key.
      *
-     * <p>Spring makes such a resource for each request for a static file. So the result keeps a version for 10 s, and its length, time
-     * and bytes fit together.
+     * <p>Spring makes such a resource for each request for a static file. So once the result has told a length or a time, it keeps that
+     * version, and its bytes fit them. Each request of a servlet keeps its own version until it ends, and other callers share one for 10 s.
      */
     @Override
     public KeplerResource createRelative(String relativePath) {
+        if (!relativePath.endsWith("/")) {
+            isLocation = true; // Spring also makes the root of one pattern from that of another.
+        }
         KeplerResource relative = new KeplerResource(bucket, StringUtils.applyRelativePath(key, relativePath));
         relative.keepsVersion = true;
         return relative;
     }
 
-    /** Spring compares URLs to see that a static resource lies below its location. */
+    /**
+     * Spring compares URLs to see that a static resource lies below its location.
+     *
+     * @throws IOException for a folder in which {@link #createRelative} has named no file. Spring asks for that URL to
+     *     match a pattern, and takes each later failure for an empty folder
+     */
     @Override
     public URL getURL() throws IOException {
+        if (getFilename().isEmpty() && !isLocation) {
+            throw new IOException(
+                    "Spring cannot match a pattern below " + getDescription() + ". Use Bucket.list to find its files");
+        }
         URLStreamHandler opener = new URLStreamHandler() {
             @Override
             protected URLConnection openConnection(URL url) throws IOException {

@@ -33,8 +33,8 @@
  * <p><b>{@code respond}.</b> WebFlux always applies the {@code Range} header. So in WebFlux, a range request fails if it should get
  * the whole file, for example because its {@code If-Range} is outdated.
  *
- * <p><b>Resources.</b> A {@code KeplerResource} caches the version of its file for 10 s. With Spring's resource cache, a change can
- * therefore show 10 s late, and a response at that moment can mix two versions. Patterns such as {@code *.xml} match nothing. Static
+ * <p><b>Resources.</b> WebFlux binds no request to a thread. So with its cache of static resources, all requests share the version that a
+ * {@code KeplerResource} keeps for 10 s, and a response at the end of that time can mix two versions. Static
  * resources get no {@code ETag}, and accept up to 100 ranges, each of which can cost the read of a chunk.
  *
  * <p><b>Health.</b> KeplerFS adds its indicators to the readiness and liveness groups if probes are enabled, or if you have

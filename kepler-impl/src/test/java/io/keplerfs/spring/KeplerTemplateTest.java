@@ -14,6 +14,9 @@ import java.io.FileNotFoundException;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.net.URI;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
 import java.util.Random;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -21,11 +24,17 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
+import org.springframework.core.io.DefaultResourceLoader;
 import org.springframework.core.io.InputStreamResource;
 import org.springframework.core.io.Resource;
+import org.springframework.core.io.support.PathMatchingResourcePatternResolver;
 import org.springframework.http.HttpMethod;
 import org.springframework.http.RequestEntity;
 import org.springframework.http.ResponseEntity;
+import org.springframework.mock.web.MockHttpServletRequest;
+import org.springframework.web.context.request.RequestAttributes;
+import org.springframework.web.context.request.RequestContextHolder;
+import org.springframework.web.context.request.ServletRequestAttributes;
 
 /** Checks responses and resources against one node in memory. */
 class KeplerTemplateTest {
@@ -146,6 +155,50 @@ class KeplerTemplateTest {
             out.write('!');
         }
         assertThat(page.getContentAsString(UTF_8)).isEqualTo("!");
+    }
+
+    @Test
+    void aRelativeResourceThatWasOnlyReadSeesTheNextPut() throws IOException {
+        KeplerResource rates = kepler.resource("files", "site/").createRelative("rates");
+        for (String content : List.of("old", "new")) {
+            files.put("site/rates", content.getBytes(UTF_8));
+            assertThat(rates.getContentAsString(UTF_8)).isEqualTo(content);
+        }
+    }
+
+    /** Spring's cache of static resources gives all requests the same object. */
+    @Test
+    void eachRequestForASharedResourceHasAVersionOfItsOwn() throws IOException {
+        KeplerResource page = kepler.resource("files", "site/").createRelative("shared");
+        Map<String, RequestAttributes> requests = new LinkedHashMap<>();
+        try {
+            for (String content : List.of("old", "a longer one")) {
+                files.put("site/shared", content.getBytes(UTF_8));
+                requests.put(content, new ServletRequestAttributes(new MockHttpServletRequest()));
+                RequestContextHolder.setRequestAttributes(requests.get(content));
+                assertThat(page.contentLength()).isEqualTo(content.length());
+            }
+            for (String content : requests.keySet()) {
+                RequestContextHolder.setRequestAttributes(requests.get(content));
+                assertThat(page.getContentAsString(UTF_8)).isEqualTo(content);
+            }
+        } finally {
+            RequestContextHolder.resetRequestAttributes();
+        }
+    }
+
+    @Test
+    void aPatternFailsInsteadOfFindingNothing() throws IOException {
+        files.put("in/a.csv", new byte[1]);
+        DefaultResourceLoader loader = new DefaultResourceLoader();
+        loader.addProtocolResolver((location, any) -> KeplerResource.at(location, node.cluster()));
+        PathMatchingResourcePatternResolver patterns = new PathMatchingResourcePatternResolver(loader);
+
+        for (String folder : List.of("in/", "in/2026/", "in/")) {
+            assertThatThrownBy(() -> patterns.getResources("kepler:files/" + folder + "*.csv"))
+                    .isInstanceOf(IOException.class)
+                    .hasMessageContaining("Bucket.list");
+        }
     }
 
     @Test

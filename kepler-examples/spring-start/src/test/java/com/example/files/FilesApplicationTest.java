@@ -2,6 +2,7 @@ package com.example.files;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import com.example.files.Caller.Answer;
@@ -21,6 +22,7 @@ import org.springframework.beans.factory.annotation.Autowired;
 import org.springframework.beans.factory.annotation.Value;
 import org.springframework.boot.test.context.SpringBootTest;
 import org.springframework.boot.test.web.server.LocalServerPort;
+import org.springframework.context.ApplicationContext;
 import org.springframework.context.annotation.Import;
 import org.springframework.core.io.WritableResource;
 import org.springframework.http.HttpStatus;
@@ -97,6 +99,12 @@ class FilesApplicationTest {
         String form = "--b\r\nContent-Disposition: form-data; name=\"file\"; filename=\"%s\"\r\n\r\n%s\r\n--b--\r\n";
         return caller.call(
                 "POST", "/documents", form.formatted(name, content), "Content-Type", "multipart/form-data; boundary=b");
+    }
+
+    @Test
+    void aPatternOfResourcesFailsInsteadOfFindingNothing(@Autowired ApplicationContext application) {
+        assertThatThrownBy(() -> application.getResources("kepler:files/*.json"))
+                .hasMessageContaining("Bucket.list");
     }
 
     @Test
