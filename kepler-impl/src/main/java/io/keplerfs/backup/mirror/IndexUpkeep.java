@@ -202,16 +202,21 @@ public final class IndexUpkeep {
         return problem;
     }
 
-    /** Runs after each page, and before its cursor is stored. */
+    /** Must run before a position is stored whose lines are only in memory. An empty note stays, because it makes the index begin anew. */
+    void noteUnwrittenLines() {
+        if (writer.unwrittenLines() > 0 && !position.note().isEmpty()) {
+            position.note(UNWRITTEN);
+        }
+    }
+
+    /** Runs after a page, and writes its lines. */
     void afterChanges(Means means, boolean hasPassedAllFiles) throws IOException {
         if (!isStarted
                 || position.note().isEmpty()
                 || (!isLoaded && link.clock().isDue(retryAtNanos))) {
             begin(means);
         }
-        if (writer.unwrittenLines() > 0) {
-            position.note(UNWRITTEN);
-        }
+        noteUnwrittenLines();
         try {
             if (isLoaded && link.clock().isDue(retryAtNanos)) {
                 update(means, hasPassedAllFiles);

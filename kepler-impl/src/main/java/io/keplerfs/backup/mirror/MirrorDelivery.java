@@ -331,6 +331,11 @@ public final class MirrorDelivery implements Delivery {
     }
 
     @Override
+    public void positionMoved() {
+        index().noteUnwrittenLines();
+    }
+
+    @Override
     public void afterChanges(boolean hasPassedAllFiles, boolean hasFailedKeys) throws IOException {
         if (isCaughtUp.getAsBoolean()) {
             settled = ticked;

@@ -154,7 +154,7 @@ final class MirrorVerification {
         boolean isRequested = false;
         for (int look = 1; ; look++) {
             Optional<FileSnapshot> file = PlainView.findFor(site, source, key);
-            Optional<MirrorCopy.Finding> finding = compare(key, file);
+            Optional<MirrorCopy.Finding> finding = compare(key, file, proof);
             if (finding.isEmpty() || finding.get().outcome() == MirrorCopy.Outcome.EQUAL) {
                 return finding;
             }
@@ -212,15 +212,16 @@ final class MirrorVerification {
                 : proof.doubt(key, copy.get().origin().get());
     }
 
-    private Optional<MirrorCopy.Finding> compare(String key, Optional<FileSnapshot> file) throws IOException {
+    private Optional<MirrorCopy.Finding> compare(String key, Optional<FileSnapshot> file, BackupProof proof)
+            throws IOException {
         Optional<Site.Entry> copy = site.stat(SiteKeys.ofCopy(key), Optional.empty());
         return copy.isEmpty()
-                ? compare(key, file, copy)
-                : CopyCheck.steadily(site, copy.get(), steady -> compare(key, file, Optional.of(steady)));
+                ? compare(key, file, copy, proof)
+                : CopyCheck.steadily(site, copy.get(), steady -> compare(key, file, Optional.of(steady), proof));
     }
 
-    private Optional<MirrorCopy.Finding> compare(String key, Optional<FileSnapshot> file, Optional<Site.Entry> copy)
-            throws IOException {
+    private Optional<MirrorCopy.Finding> compare(
+            String key, Optional<FileSnapshot> file, Optional<Site.Entry> copy, BackupProof proof) throws IOException {
         if (file.isEmpty() && (copy.isEmpty() || deletes)) {
             return copy.isEmpty() ? Optional.empty() : found(key, MirrorCopy.Outcome.EXTRA, "only the target has it");
         } else if (copy.isEmpty()) {
@@ -244,6 +245,11 @@ final class MirrorVerification {
                     key,
                     MirrorCopy.Outcome.DIFFERENT,
                     "the copy has another legal hold or retention. 'kepler mirror resume --from all' replaces it");
+        } else if (readsBytes && proof.doubt(key, copy.get().origin().get()).isPresent()) {
+            return found(
+                    key,
+                    MirrorCopy.Outcome.DIFFERENT,
+                    "the index lacks this copy, so a restore would refuse it. 'kepler mirror resume --from all' makes the index anew");
         }
         return Optional.of(
                 readsBytes

@@ -50,6 +50,7 @@ final class Batch {
             }
         }
         whenDone.run();
+        delivery.positionMoved();
     }
 
     /** A change that has failed goes last, so that it does not keep the others from their turn. */
@@ -59,7 +60,9 @@ final class Batch {
         for (Attempt attempt : attempts) {
             switch (attempt.outcome) {
                 case DELIVERED -> {
-                    failed.remove(attempt.change.key());
+                    if (failed.remove(attempt.change.key())) {
+                        delivery.positionMoved();
+                    }
                     state.changes++;
                     state.bytes += attempt.bytes;
                 }

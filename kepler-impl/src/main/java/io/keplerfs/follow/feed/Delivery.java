@@ -115,7 +115,10 @@ public interface Delivery extends AutoCloseable {
     /** Runs after {@link #begin} if the rule is new or restarted. It may run again until the first cursor is stored. */
     default void greet() throws IOException {}
 
-    /** Runs after each page, and before its cursor is stored. */
+    /** Runs as soon as a delivered change will not come again. That may be stored although {@link #afterChanges} never follows. */
+    default void positionMoved() {}
+
+    /** Runs after each page, unless the follower is interrupted first. */
     default void afterChanges(boolean hasPassedAllFiles, boolean hasFailedKeys) throws IOException {}
 
     /** Runs after changes were read, and before they are delivered. */

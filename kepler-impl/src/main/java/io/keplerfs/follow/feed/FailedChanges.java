@@ -53,8 +53,11 @@ public final class FailedChanges {
         isStored &= refusal.equals(byKey.put(change.key(), refusal));
     }
 
-    void remove(String key) {
-        isStored &= byKey.remove(key) == null;
+    /** Returns whether the key had failed. */
+    boolean remove(String key) {
+        boolean hadFailed = byKey.remove(key) != null;
+        isStored &= !hadFailed;
+        return hadFailed;
     }
 
     int size() {

@@ -5,17 +5,21 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.google.common.reflect.Reflection;
 import io.keplerfs.Bucket;
 import io.keplerfs.BucketSettings;
+import io.keplerfs.Change;
 import io.keplerfs.KeplerCluster;
 import io.keplerfs.ListOptions;
 import io.keplerfs.PutOptions;
 import io.keplerfs.admin.FollowerStatus;
 import io.keplerfs.admin.MirrorCopy;
 import io.keplerfs.admin.MirrorOptions;
+import io.keplerfs.admin.Mirrors;
 import io.keplerfs.backup.restore.SiteCopy;
 import io.keplerfs.backup.site.Site;
 import io.keplerfs.backup.site.SourceNode;
 import io.keplerfs.base.async.AsyncAppends;
 import io.keplerfs.base.notes.FollowRule;
+import io.keplerfs.follow.feed.Delivery;
+import io.keplerfs.follow.targets.KeyRefusedException;
 import io.keplerfs.sim.whole.ClustersApart;
 import io.keplerfs.sim.whole.SimFollowers;
 import io.keplerfs.sim.whole.WholeNode;
@@ -23,9 +27,12 @@ import io.keplerfs.sim.whole.World;
 import io.keplerfs.text.S3Notes;
 import io.keplerfs.values.Target;
 import java.io.ByteArrayInputStream;
+import java.io.IOException;
 import java.lang.reflect.InvocationTargetException;
 import java.time.Duration;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Random;
 import java.util.concurrent.Callable;
@@ -50,6 +57,12 @@ class PacedMirrorTest {
     });
 
     private boolean sharesSpace;
+
+    /** False stands for 0.1.0-M8. */
+    private boolean notesUnwrittenLines = true;
+
+    private final Map<String, IOException> failures = new HashMap<>();
+    private Callable<?> afterDelivery = () -> true;
 
     private <T> T call(Callable<T> call) {
         var result = apart.world.threads.start(apart.world.outside(), call::call);
@@ -79,8 +92,27 @@ class PacedMirrorTest {
         followers.start(
                 node,
                 OFFSITE,
-                (cluster, bucket, rule, link) ->
-                        new MirrorDelivery(cluster, bucket, rule.mirrorOptions(), siteAt(cluster), link, start));
+                (cluster, bucket, rule, link) -> watched(
+                        new MirrorDelivery(cluster, bucket, rule.mirrorOptions(), siteAt(cluster), link, start)));
+    }
+
+    private Delivery watched(Delivery real) {
+        return Reflection.newProxy(Delivery.class, (self, method, arguments) -> {
+            if (method.getName().equals("positionMoved") && !notesUnwrittenLines) {
+                return null;
+            } else if (method.getName().equals("deliver") && failures.containsKey(((Change) arguments[0]).key())) {
+                throw failures.get(((Change) arguments[0]).key());
+            }
+            try {
+                Object result = method.invoke(real, arguments);
+                if (method.getName().equals("deliver")) {
+                    afterDelivery.call();
+                }
+                return result;
+            } catch (InvocationTargetException failure) {
+                throw failure.getCause();
+            }
+        });
     }
 
     /** Unless the test wants shared space, the site reports that it stores each copy in full, as an S3 server does. */
@@ -225,6 +257,82 @@ class PacedMirrorTest {
         assertThat(unsentBytes()).isZero();
         assertThat(call(() -> IndexCheck.faultsAt(new KeplerSite(cluster(), "copy"))))
                 .isEmpty();
+    }
+
+    @Test
+    void theIndexGetsAPageAfterWhoseLastFileTheMirrorWasPausedAndItsNodeCrashed() {
+        pauseAfterAPageAndCrash();
+
+        assertThat(call(() -> IndexCheck.faultsAt(new KeplerSite(cluster(), "copy"))))
+                .isEmpty();
+    }
+
+    @Test
+    void aVerificationFindsACopyThatTheIndexLacksUntilTheMirrorBeginsAgain() {
+        notesUnwrittenLines = false;
+        pauseAfterAPageAndCrash();
+        assertThat(verifyBytes().count(MirrorCopy.Outcome.DIFFERENT)).isOne();
+
+        call(() -> cluster().admin().mirrors().restart(World.BUCKET, "offsite", Mirrors.Start.ALL));
+        pass(60);
+
+        assertThat(verifyBytes().isClean()).isTrue();
+    }
+
+    private MirrorCopy.Report verifyBytes() {
+        return call(() -> new SiteCopy(
+                        cluster(),
+                        World.BUCKET,
+                        new KeplerSite(cluster(), "copy"),
+                        followers.linkOf(apart.world.outside(), OFFSITE))
+                .verify(true, finding -> {}));
+    }
+
+    @Test
+    void theIndexGetsAFailedKeyThatHasSucceededBeforeAnOutageAndACrash() {
+        mirror(100, MirrorOptions.defaults());
+        for (String key : List.of("a", "b")) {
+            failures.put(key, new KeyRefusedException("refused", new IOException()));
+            call(() -> source().put(key, new byte[1]));
+        }
+        pass(20);
+        failures.remove("a");
+        failures.put("b", new IOException("the target is down"));
+        call(() -> cluster().admin().mirrors().resume(World.BUCKET, "offsite"));
+        pass(20);
+        assertThat(call(() -> copies().exists("a"))).isTrue();
+        failures.clear();
+
+        crashAndGoOn();
+
+        assertThat(call(() -> IndexCheck.faultsAt(new KeplerSite(cluster(), "copy"))))
+                .isEmpty();
+    }
+
+    private void pauseAfterAPageAndCrash() {
+        mirror(100, MirrorOptions.defaults());
+        afterDelivery = () -> {
+            afterDelivery = () -> true;
+            var unused = apart.world.threads.start(
+                    apart.world.outside(), () -> cluster().admin().mirrors().pause(World.BUCKET, "offsite"));
+            apart.world.threads.sleep(Duration.ofSeconds(2));
+            return true;
+        };
+        call(() -> source().put("last of its page", new byte[1]));
+        pass(20);
+        assertThat(call(() -> copies().exists("last of its page"))).isTrue();
+        crashAndGoOn();
+    }
+
+    private void crashAndGoOn() {
+        node.crash();
+        node.start();
+        apart.until(node::isServing);
+        follow();
+        call(() -> cluster().admin().mirrors().resume(World.BUCKET, "offsite"));
+        pass(60);
+        call(() -> source().put("next", new byte[1]));
+        pass(60);
     }
 
     @ParameterizedTest
