@@ -21,6 +21,7 @@ import java.net.URLConnection;
 import java.net.URLStreamHandler;
 import java.time.Duration;
 import java.util.Objects;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 import org.springframework.core.io.AbstractResource;
 import org.springframework.core.io.ResourceLoader;
@@ -39,15 +40,20 @@ public final class KeplerResource extends AbstractResource implements WritableRe
     /** Spring has a cache of static resources that never expires, and WebFlux binds no request to its threads. So a version must end. */
     private static final Duration KEEP_VERSION = Duration.ofSeconds(10);
 
-    private record Found(FileSnapshot version, long nanos) {}
+    private record Found(FileSnapshot version, long nanos, boolean isMeasured) {}
 
-    /** Keeps the version that was measured. */
+    /** Keeps the version that was last measured or opened. */
     private static final class Place {
         final boolean expires;
-        volatile @Nullable Found found;
+        volatile @Nullable Found last;
 
         Place(boolean expires) {
             this.expires = expires;
+        }
+
+        Optional<Found> found() {
+            return Optional.ofNullable(last)
+                    .filter(found -> !expires || System.nanoTime() - found.nanos() <= KEEP_VERSION.toNanos());
         }
     }
 
@@ -97,31 +103,34 @@ public final class KeplerResource extends AbstractResource implements WritableRe
     /** Opens one version of the file. The stream skips without reading. */
     @Override
     public InputStream getInputStream() throws IOException {
-        FileSnapshot kept = kept();
-        return (kept != null ? kept : current()).stream();
-    }
-
-    /** The version whose length or time a caller learns, and whose bytes it must then get. */
-    private FileSnapshot measured() throws IOException {
-        FileSnapshot version = kept();
-        if (version == null) {
-            version = current();
-            if (keepsVersion) {
-                place().found = new Found(version, System.nanoTime());
-            }
-        }
-        return version;
-    }
-
-    private @Nullable FileSnapshot kept() {
         if (!keepsVersion) {
-            return null;
+            return current().stream();
         }
         Place place = place();
-        Found found = place.found;
-        return found == null || (place.expires && System.nanoTime() - found.nanos() > KEEP_VERSION.toNanos())
-                ? null
-                : found.version();
+        Found found = place.found().filter(Found::isMeasured).orElse(null);
+
+        if (found == null) {
+            found = new Found(current(), System.nanoTime(), /* isMeasured= */ false);
+            place.last = found;
+        }
+        return found.version().stream();
+    }
+
+    /** The version whose length or time a caller learns. Its bytes must fit, whether it opens them before or afterwards. */
+    private FileSnapshot measured() throws IOException {
+        if (!keepsVersion) {
+            return current();
+        }
+        Place place = place();
+        Found before = place.found().orElse(null);
+        Found found = before == null
+                ? new Found(current(), System.nanoTime(), /* isMeasured= */ true)
+                : new Found(before.version(), before.nanos(), /* isMeasured= */ true);
+        place.last = found;
+        if (outsideRequests.found().isEmpty()) {
+            outsideRequests.last = found; // Another thread may send what a request has measured.
+        }
+        return found.version();
     }
 
     /** Spring's cache of static resources gives one object to all requests, so each request keeps a version of its own. */

@@ -12,6 +12,7 @@ import io.keplerfs.PutOptions;
 import io.keplerfs.UnavailableException;
 import java.io.FileNotFoundException;
 import java.io.IOException;
+import java.io.InputStream;
 import java.io.OutputStream;
 import java.net.URI;
 import java.util.LinkedHashMap;
@@ -166,6 +167,32 @@ class KeplerTemplateTest {
         }
     }
 
+    @Test
+    void aRelativeResourceTellsTheLengthOfTheStreamThatItHasOpened() throws IOException {
+        KeplerResource page = kepler.resource("files", "site/").createRelative("opened");
+        files.put("site/opened", "a longer one".getBytes(UTF_8));
+        try (InputStream content = page.getInputStream()) {
+            files.put("site/opened", new byte[1]);
+
+            assertThat(page.contentLength()).isEqualTo(content.readAllBytes().length);
+        }
+    }
+
+    @Test
+    void anotherThreadReadsTheVersionThatARequestHasMeasured() throws IOException {
+        KeplerResource page = kepler.resource("files", "site/").createRelative("passed on");
+        files.put("site/passed on", "old".getBytes(UTF_8));
+        RequestContextHolder.setRequestAttributes(new ServletRequestAttributes(new MockHttpServletRequest()));
+        try {
+            assertThat(page.contentLength()).isEqualTo(3);
+        } finally {
+            RequestContextHolder.resetRequestAttributes();
+        }
+        files.put("site/passed on", "a longer one".getBytes(UTF_8));
+
+        assertThat(page.getContentAsString(UTF_8)).isEqualTo("old");
+    }
+
     /** Spring's cache of static resources gives all requests the same object. */
     @Test
     void eachRequestForASharedResourceHasAVersionOfItsOwn() throws IOException {
@@ -178,6 +205,9 @@ class KeplerTemplateTest {
                 RequestContextHolder.setRequestAttributes(requests.get(content));
                 assertThat(page.contentLength()).isEqualTo(content.length());
             }
+            files.put("site/shared", "third".getBytes(UTF_8));
+            RequestContextHolder.setRequestAttributes(new ServletRequestAttributes(new MockHttpServletRequest()));
+            assertThat(page.getContentAsString(UTF_8)).isEqualTo("third");
             for (String content : requests.keySet()) {
                 RequestContextHolder.setRequestAttributes(requests.get(content));
                 assertThat(page.getContentAsString(UTF_8)).isEqualTo(content);
