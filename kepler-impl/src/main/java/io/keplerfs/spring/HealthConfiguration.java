@@ -15,9 +15,12 @@ import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
 import org.springframework.core.env.ConfigurableEnvironment;
 
-/** Makes the health indicators {@code kepler} and {@code keplerLiveness}, with the classes of the Spring Boot that runs. */
+/**
+ * Makes the health indicators {@code kepler} and {@code keplerLiveness}, with the classes of the Spring Boot that runs. A rollout
+ * is only safe with them, so {@code management.health.defaults.enabled} does not turn them off.
+ */
 @Configuration(proxyBeanMethods = false)
-@ConditionalOnExpression("${management.health.kepler.enabled:${management.health.defaults.enabled:true}}")
+@ConditionalOnExpression("${management.health.kepler.enabled:true}")
 final class HealthConfiguration {
     private static final String BOOT_3 = "org.springframework.boot.actuate.health.HealthIndicator";
     private static final String BOOT_4 = "org.springframework.boot.health.contributor.HealthIndicator";

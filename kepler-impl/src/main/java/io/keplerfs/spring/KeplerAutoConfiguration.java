@@ -10,6 +10,7 @@ import io.keplerfs.text.BucketAndKey;
 import io.keplerfs.work.IsolatedThreads;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 import org.springframework.beans.factory.BeanFactory;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.beans.factory.config.BeanFactoryPostProcessor;
@@ -59,6 +60,11 @@ public final class KeplerAutoConfiguration {
             throw new SetupException(
                     "kepler.urls is set, but the application would start a node of its own and store its files there",
                     "Set kepler.mode to client, or remove kepler.urls");
+        } else if (properties.get("mode", KeplerProperties.Mode.class).equals(Optional.of(KeplerProperties.Mode.CLIENT))
+                && NodeProperties.hasBackup(properties)) {
+            throw new SetupException(
+                    "kepler.backup or kepler.restore-from is set, but a client runs no backup and no restore",
+                    "Set BACKUP or RESTORE_FROM on the nodes, and remove the property here");
         }
         var unused = properties.buckets(); // refuses a bad name before a node starts
         var unusedRules = properties.expiry();

@@ -45,7 +45,7 @@ final class NodeProperties {
         return node.targets(properties.targets());
     }
 
-    private static boolean hasBackup(KeplerProperties properties) {
+    static boolean hasBackup(KeplerProperties properties) {
         return properties
                 .get("backup", String.class)
                 .filter(name -> !Words.keyword(name).equals(KeplerOptions.NO_BACKUP))

@@ -19,6 +19,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.boot.actuate.health.HealthIndicator;
 import org.springframework.boot.autoconfigure.AutoConfigurations;
 import org.springframework.boot.test.context.runner.WebApplicationContextRunner;
@@ -60,6 +61,23 @@ class DeclaredPropertiesTest {
                     assertThat(Throwables.getStackTraceAsString(application.getStartupFailure()))
                             .contains(property + " is invalid");
                 });
+    }
+
+    @Test
+    void theProbesKeepKeplerIfAnApplicationTurnsTheDefaultIndicatorsOff() {
+        Applications.inMemory()
+                .withPropertyValues("management.health.defaults.enabled=false")
+                .run(application ->
+                        assertThat(application).hasBean("keplerHealthIndicator").hasSingleBean(ProbeGroups.class));
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"kepler.backup", "kepler.restore-from"})
+    void aClientRefusesATargetThatOnlyNodesUse(String property) {
+        Applications.inMemory()
+                .withPropertyValues("kepler.mode=client", "kepler.urls=http://127.0.0.1:1", property + "=offsite")
+                .run(application ->
+                        assertThat(application).getFailure().hasStackTraceContaining("a client runs no backup"));
     }
 
     @Test
