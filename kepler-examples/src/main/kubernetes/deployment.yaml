@@ -1,5 +1,5 @@
 # The photo album, on disks that end with their pods. docs/operating/deploying.md has the steps.
-# Empty pods restore the backup, whose target is in the secret album-backup. A kill of all pods loses the last writes, so prefer statefulset.yaml.
+# Empty pods restore the backup, whose target is in the secret album-backup. Each write waits for that target, so prefer statefulset.yaml.
 # Do not add an autoscaler, which removes several pods at once. Use autoscaling.yaml instead.
 apiVersion: v1
 kind: Service

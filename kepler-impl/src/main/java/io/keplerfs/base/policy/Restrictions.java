@@ -9,8 +9,8 @@ import java.util.stream.Stream;
 
 /**
  * Refuses a restriction that can never apply, because its author would believe that it protects something. That concerns the actions that
- * a statement denies, and those that it excepts from what it allows. The lists also have the actions of AWS and MinIO that no operation
- * here has, so that their policies pass.
+ * a statement denies, and those that it excepts from what it allows. The lists also have common actions of AWS and MinIO that no
+ * operation here has, so that their policies pass.
  */
 final class Restrictions {
     private static final List<String> ON_OBJECTS = actions("""
