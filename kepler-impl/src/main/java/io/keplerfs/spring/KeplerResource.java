@@ -125,7 +125,10 @@ public final class KeplerResource extends AbstractResource implements WritableRe
         Found before = place.found().orElse(null);
         Found found = before == null
                 ? new Found(current(), System.nanoTime(), /* isMeasured= */ true)
-                : new Found(before.version(), before.nanos(), /* isMeasured= */ true);
+                : new Found(
+                        before.version(),
+                        before.isMeasured() ? before.nanos() : System.nanoTime(),
+                        /* isMeasured= */ true);
         place.last = found;
         if (outsideRequests.found().isEmpty()) {
             outsideRequests.last = found; // Another thread may send what a request has measured.
