@@ -228,11 +228,15 @@ final class MirrorVerification {
             return found(key, MirrorCopy.Outcome.MISSING, "the target lacks it");
         } else if (copy.get().origin().isEmpty()) {
             return found(key, MirrorCopy.Outcome.DIFFERENT, "no mirror has written the file at the target");
+        } else if (file.isEmpty() && !readsBytes) {
+            return Optional.empty();
         } else if (file.isEmpty()) {
-            return readsBytes
-                    ? Optional.of(read(key, copy.get(), file))
-                            .filter(kept -> kept.outcome().needsALook() || kept.lacksMac())
-                    : Optional.empty();
+            Optional<MirrorCopy.Finding> doubt =
+                    proof.doubt(key, copy.get().origin().get());
+            return doubt.isPresent()
+                    ? doubt
+                    : Optional.of(read(key, copy.get(), file))
+                            .filter(kept -> kept.outcome().needsALook() || kept.lacksMac());
         } else if (!new FileComparison(source, file.get().info(), copy.get(), site::open).isExact(file.get())) {
             return found(
                     key,

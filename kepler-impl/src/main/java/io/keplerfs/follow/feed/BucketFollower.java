@@ -745,10 +745,7 @@ public final class BucketFollower implements AutoCloseable {
         }
 
         private void save() throws KeplerException {
-            if (!failed.isStored()) {
-                write(SystemBucket.failed(target, feed.name()), failed.toBytes());
-                failed.markStored();
-            }
+            saveFailed(failed.bytesBeforeState());
             if (state.failedKeys == 0 && failed.size() > 0) {
                 log.warn(
                         "target {} has refused a key of {}, which is tried again each hour: {}",
@@ -761,7 +758,15 @@ public final class BucketFollower implements AutoCloseable {
             state.token = setup.token;
             written = state;
             write(SystemBucket.state(target, feed.name()), state.toBytes());
+            saveFailed(failed.bytesAfterState());
+            failed.markStored();
             saveAtNanos = clock.after(SAVE_EVERY);
+        }
+
+        private void saveFailed(Optional<byte[]> content) throws KeplerException {
+            if (content.isPresent()) {
+                write(SystemBucket.failed(target, feed.name()), content.get());
+            }
         }
 
         private void closeDelivery() {

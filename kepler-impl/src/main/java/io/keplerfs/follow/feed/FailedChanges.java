@@ -42,7 +42,11 @@ public final class FailedChanges {
     private static final Codec<List<Refusal>> JSON = REFUSAL.listIn(FORMAT, "failed");
 
     private final Map<String, Refusal> byKey = new TreeMap<>();
-    private boolean isStored = true;
+
+    /** The keys that have succeeded since {@link #markStored}. */
+    private final Map<String, Refusal> removed = new TreeMap<>();
+
+    private boolean hasNewRefusal;
 
     void add(Change change, String reason, boolean isUnacknowledged) {
         Refusal earlier = byKey.get(change.key());
@@ -50,14 +54,16 @@ public final class FailedChanges {
                 new Change(change.key(), change.version(), change.deleted(), "", Optional.empty(), false),
                 Excerpt.of(reason, MAX_REASON_LENGTH),
                 isUnacknowledged && (earlier == null || earlier.isUnacknowledged));
-        isStored &= refusal.equals(byKey.put(change.key(), refusal));
+        hasNewRefusal |= !refusal.equals(byKey.put(change.key(), refusal));
     }
 
     /** Returns whether the key had failed. */
     boolean remove(String key) {
-        boolean hadFailed = byKey.remove(key) != null;
-        isStored &= !hadFailed;
-        return hadFailed;
+        Refusal former = byKey.remove(key);
+        if (former != null) {
+            removed.put(key, former);
+        }
+        return former != null;
     }
 
     int size() {
@@ -82,13 +88,24 @@ public final class FailedChanges {
                 .toList();
     }
 
-    /** Whether nothing has changed since {@link #markStored}. */
-    boolean isStored() {
-        return isStored;
+    /** What must be stored before the follower's state, whose cursor may have passed a new refusal. It still has the keys that have succeeded. */
+    Optional<byte[]> bytesBeforeState() {
+        if (!hasNewRefusal) {
+            return Optional.empty();
+        }
+        Map<String, Refusal> all = new TreeMap<>(removed);
+        all.putAll(byKey);
+        return Optional.of(JSON.bytes(List.copyOf(all.values())));
+    }
+
+    /** What may be stored only after that state, whose note tells whether the success of a key has had all its effects. */
+    Optional<byte[]> bytesAfterState() {
+        return removed.isEmpty() ? Optional.empty() : Optional.of(toBytes());
     }
 
     void markStored() {
-        isStored = true;
+        hasNewRefusal = false;
+        removed.clear();
     }
 
     byte[] toBytes() {

@@ -6,6 +6,7 @@ import com.google.common.reflect.Reflection;
 import io.keplerfs.Bucket;
 import io.keplerfs.BucketSettings;
 import io.keplerfs.Change;
+import io.keplerfs.DeleteOptions;
 import io.keplerfs.KeplerCluster;
 import io.keplerfs.ListOptions;
 import io.keplerfs.PutOptions;
@@ -277,6 +278,24 @@ class PacedMirrorTest {
         pass(60);
 
         assertThat(verifyBytes().isClean()).isTrue();
+    }
+
+    @Test
+    void aVerificationFindsThatTheKeptCopyOfADeletedFileIsAnOlderOne() {
+        mirror(100, MirrorOptions.defaults().withDeletes(false));
+        for (int size = 1; size <= 2; size++) {
+            byte[] content = new byte[size];
+            call(() -> source().put("kept", content));
+            pass(20);
+        }
+        call(() -> source().delete("kept"));
+        pass(20);
+        assertThat(verifyBytes().isClean()).isTrue();
+
+        call(() -> copies().versions()
+                .delete("kept", copies().find("kept").orElseThrow().version(), DeleteOptions.defaults()));
+
+        assertThat(verifyBytes().count(MirrorCopy.Outcome.DIFFERENT)).isOne();
     }
 
     private MirrorCopy.Report verifyBytes() {

@@ -346,6 +346,23 @@ class BucketFollowerTest {
     }
 
     @Test
+    void aKeyThatHasSucceededLeavesTheStoredListOnlyAfterTheState() throws Exception {
+        receiver.refuses = "odd"::equals;
+        put("odd");
+        runFor(10);
+        receiver.refuses = key -> false;
+        mirrors.resume("box", "offsite");
+
+        while (!mirrors.failedKeys("box", "offsite").isEmpty()) {
+            clock.pause(follower.step().orElseThrow());
+        }
+
+        assertThat(system.changePage(Optional.empty()).changes())
+                .extracting(Change::key)
+                .containsSubsequence(SystemBucket.state("offsite", "box"), SystemBucket.failed("offsite", "box"));
+    }
+
+    @Test
     void aThousandRefusedKeysStopItUntilTheyAreResumed() throws Exception {
         receiver.differences = List.of(keys(FailedChanges.MAX_KEYS));
         receiver.refuses = key -> key.startsWith("key-");
