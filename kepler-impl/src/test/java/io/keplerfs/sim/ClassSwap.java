@@ -18,7 +18,8 @@ import net.bytebuddy.agent.ByteBuddyAgent;
 
 /** Replaces the methods of loaded classes for a while, as a debugger does. All other classes keep their compiled code. */
 final class ClassSwap {
-    private static final Supplier<Optional<Instrumentation>> JVM = Suppliers.memoize(ClassSwap::attach);
+    /** A failure to attach fails the test. A copy of the code would break the classes of kepler-api, which could pass for the bug. */
+    private static final Supplier<Instrumentation> JVM = Suppliers.memoize(ByteBuddyAgent::install);
 
     private final List<ClassDefinition> originals;
 
@@ -26,11 +27,8 @@ final class ClassSwap {
         this.originals = originals;
     }
 
-    /** Empty, with nothing replaced, if the JVM takes no agent or the new code has other classes, fields, methods or lambdas. */
+    /** Empty, with nothing replaced, if the new code has other classes, fields, methods or lambdas. */
     static Optional<ClassSwap> begin(Map<String, ByteArrayOutputStream> classes) {
-        if (JVM.get().isEmpty()) {
-            return Optional.empty();
-        }
         List<ClassDefinition> originals = new ArrayList<>();
         List<ClassDefinition> replacements = new ArrayList<>();
         try {
@@ -52,14 +50,6 @@ final class ClassSwap {
         redefine(originals);
     }
 
-    private static Optional<Instrumentation> attach() {
-        try {
-            return Optional.of(ByteBuddyAgent.install());
-        } catch (IllegalStateException noAgents) {
-            return Optional.empty();
-        }
-    }
-
     private static byte[] storedCode(Class<?> type) {
         try (InputStream stored = type.getResourceAsStream("/" + type.getName().replace('.', '/') + ".class")) {
             return Objects.requireNonNull(stored).readAllBytes();
@@ -70,7 +60,7 @@ final class ClassSwap {
 
     private static void redefine(List<ClassDefinition> classes) {
         try {
-            JVM.get().orElseThrow().redefineClasses(classes.toArray(ClassDefinition[]::new));
+            JVM.get().redefineClasses(classes.toArray(ClassDefinition[]::new));
         } catch (ClassNotFoundException | UnmodifiableClassException failure) {
             throw new IllegalStateException("cannot replace the methods of a class", failure);
         }
