@@ -52,8 +52,8 @@ import org.slf4j.LoggerFactory;
  * Follows one bucket for one target, in steps that block and never wait. One thread at a time calls it, while its node holds the lease
  * of the target.
  *
- * <p>A step takes a {@link Batch} from the feed, from the failed keys or from a comparison, and delivers it. Then it stores the failed
- * keys, and last the state with the cursor. So a crash repeats changes and loses none.
+ * <p>A step takes a {@link Batch} from the feed, from the failed keys or from a comparison, and delivers it. Then it stores the new
+ * failed keys, the state with the cursor, and last the list without the keys that have succeeded. So a crash repeats changes and loses none.
  */
 public final class BucketFollower implements AutoCloseable {
     /** With the pause between two pages, it keeps the lag of a quiet bucket below 15 s. */
@@ -216,6 +216,9 @@ public final class BucketFollower implements AutoCloseable {
                         ? read(SystemBucket.failed(target, feed.name()), FailedChanges::fromBytes)
                         : Optional.of(new FailedChanges());
         if (stored.isPresent() && failed.isPresent()) {
+            if (failed.get().size() != stored.get().failedKeys) {
+                stored.get().retried = 0; // A crash has left keys in the list that have succeeded.
+            }
             return new Run(stored.get(), failed.get(), rule);
         }
         Run anew = new Run(new FollowerState(source, rule), new FailedChanges(), rule);

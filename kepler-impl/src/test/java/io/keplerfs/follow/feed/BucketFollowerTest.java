@@ -9,6 +9,7 @@ import io.keplerfs.InMemoryNetwork;
 import io.keplerfs.KeplerCluster;
 import io.keplerfs.KeplerNode;
 import io.keplerfs.KeplerOptions;
+import io.keplerfs.PutOptions;
 import io.keplerfs.admin.BackupProgress;
 import io.keplerfs.admin.ClusterAdmin;
 import io.keplerfs.admin.FollowerStatus;
@@ -360,6 +361,28 @@ class BucketFollowerTest {
         assertThat(system.changePage(Optional.empty()).changes())
                 .extracting(Change::key)
                 .containsSubsequence(SystemBucket.state("offsite", "box"), SystemBucket.failed("offsite", "box"));
+    }
+
+    @Test
+    void aListOfFailuresThatACrashHasLeftTooLongIsTriedAtOnce() throws Exception {
+        receiver.refuses = key -> true;
+        put("mended", "odd");
+        runFor(10);
+        byte[] longer = system.get(SystemBucket.failed("offsite", "box"));
+        receiver.refuses = "odd"::equals;
+        mirrors.resume("box", "offsite");
+        runFor(10);
+        system.put(
+                SystemBucket.failed("offsite", "box"),
+                longer,
+                PutOptions.defaults().withFencingToken(1));
+
+        follower = follower(TARGET, 2);
+        runFor(10);
+
+        assertThat(mirrors.failedKeys("box", "offsite"))
+                .extracting(FailedKey::key)
+                .containsExactly("odd");
     }
 
     @Test
