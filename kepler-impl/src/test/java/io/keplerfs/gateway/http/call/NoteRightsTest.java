@@ -96,7 +96,10 @@ class NoteRightsTest {
                         "path", change, PUT.retryOf(VersionId.notBefore(System.currentTimeMillis(), 1))));
             }
             assertThat(user.bucket("held").find("path")).isPresent();
-            InnerBucket.of(user.bucket("held")).orElseThrow().changePath("path", change, PUT);
+            // After a stall, a node may decline an id that the client has made, because that can be older than the
+            // file.
+            VersionId id = InnerBucket.require(embedded).newIdAsync().join();
+            InnerBucket.of(user.bucket("held")).orElseThrow().changePath("path", change, PUT.retryOf(id));
         }
 
         assertThat(embedded.find("renamed").orElseThrow().notes().pairs()).containsKey("s3.tags");
