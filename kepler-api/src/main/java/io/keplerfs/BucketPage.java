@@ -7,7 +7,7 @@ import java.util.Optional;
 /**
  * Contains one page of buckets.
  *
- * @param buckets by name, each with the notes that {@link KeplerCluster#buckets()} shows
+ * @param buckets by name
  * @param next the {@link ListOptions#after()} of the following page. Empty on the last page
  */
 public record BucketPage(List<BucketInfo> buckets, Optional<String> next) {

@@ -59,8 +59,9 @@ public abstract class VersionsContract extends ChangesContract {
         assertThat(cluster().createBucket(name, BucketSettings.DEFAULTS).settings())
                 .isEqualTo(settings);
         assertThat(cluster().bucketInfo(name).settings()).isEqualTo(settings);
-        assertThat(cluster().buckets())
-                .contains(new BucketInfo(name, cluster().bucketInfo(name).createdAt(), settings.withoutNote("list")));
+        assertThat(cluster().buckets()).contains(cluster().bucketInfo(name));
+        assertThat(cluster().listBuckets(ListOptions.prefix(name)))
+                .contains(cluster().bucketInfo(name));
         assertThatThrownBy(() -> cluster().bucketInfo("never-made")).isInstanceOf(NotFoundException.class);
     }
 

@@ -1,7 +1,6 @@
 package io.keplerfs.jdbc;
 
 import io.keplerfs.Bucket;
-import io.keplerfs.BucketInfo;
 import io.keplerfs.ForbiddenException;
 import io.keplerfs.KeplerCluster;
 import io.keplerfs.KeplerException;
@@ -11,6 +10,7 @@ import io.keplerfs.PartUploadInfo;
 import io.keplerfs.PartUploadPage;
 import io.keplerfs.PreconditionFailedException;
 import io.keplerfs.Waiting;
+import io.keplerfs.inner.BucketSearch;
 import io.keplerfs.inner.InnerBucket;
 import io.keplerfs.inner.OutboxNote;
 import java.lang.System.Logger.Level;
@@ -39,8 +39,8 @@ record OutboxCleanup(OutboxTable table, String mark, KeplerCluster cluster, Dura
     void run(BooleanSupplier stop) {
         RunDate date = new RunDate();
         try {
-            for (BucketInfo listed : cluster.buckets()) {
-                clean(cluster.bucket(listed.name()), date, stop);
+            for (String name : BucketSearch.names(cluster, any -> true)) {
+                clean(cluster.bucket(name), date, stop);
             }
         } catch (KeplerException | RuntimeException failure) {
             report(failure, stop);

@@ -7,12 +7,14 @@ import io.keplerfs.KeplerCluster;
 import io.keplerfs.ListOptions;
 import io.keplerfs.admin.BucketUsage;
 import io.keplerfs.admin.Quotas;
+import io.keplerfs.base.notes.NotesWeight;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import java.util.function.Predicate;
+import java.util.function.ToIntFunction;
 
 /**
  * Fills one page with the buckets that a caller may see. Its cursor names none of the others. It runs once, and each step waits for the
@@ -21,10 +23,15 @@ import java.util.function.Predicate;
  * @param <T> what the page keeps of a bucket
  */
 public final class ShownBuckets<T> {
+    /** A page ends with the bucket that reaches this size in memory. */
+    private static final int FULL_BYTES = 2 << 20;
+
     private final Function<ListOptions, CompletableFuture<Page<Named<T>>>> pages;
     private final int pageSize;
+    private final ToIntFunction<T> bytesOf;
     private final List<T> shown = new ArrayList<>();
     private String last = "";
+    private int shownBytes;
 
     /** @param next the name of the last entry, if more follow */
     public record Page<T>(List<T> entries, Optional<String> next) {}
@@ -32,8 +39,13 @@ public final class ShownBuckets<T> {
     /** @param entry empty for a bucket that the caller must not see */
     private record Named<T>(String name, Optional<T> entry) {}
 
-    /** @param show empty for a bucket that the caller must not see */
+    /** @param show empty for a bucket that the caller must not see. It must not keep the settings */
     public ShownBuckets(KeplerCluster cluster, int pageSize, Function<BucketInfo, Optional<T>> show) {
+        this(cluster, pageSize, show, small -> 0);
+    }
+
+    private ShownBuckets(
+            KeplerCluster cluster, int pageSize, Function<BucketInfo, Optional<T>> show, ToIntFunction<T> bytesOf) {
         this(
                 options -> cluster.bucketPageAsync(options)
                         .thenApply(page -> new Page<>(
@@ -41,12 +53,21 @@ public final class ShownBuckets<T> {
                                         .map(bucket -> new Named<>(bucket.name(), show.apply(bucket)))
                                         .toList(),
                                 page.next())),
-                pageSize);
+                pageSize,
+                bytesOf);
     }
 
-    private ShownBuckets(Function<ListOptions, CompletableFuture<Page<Named<T>>>> pages, int pageSize) {
+    private ShownBuckets(
+            Function<ListOptions, CompletableFuture<Page<Named<T>>>> pages, int pageSize, ToIntFunction<T> bytesOf) {
         this.pages = pages;
         this.pageSize = pageSize;
+        this.bytesOf = bytesOf;
+    }
+
+    /** The same for a page that keeps the settings. It ends early if they are large. */
+    public static ShownBuckets<BucketInfo> withSettings(
+            KeplerCluster cluster, int pageSize, Function<BucketInfo, Optional<BucketInfo>> show) {
+        return new ShownBuckets<>(cluster, pageSize, show, bucket -> NotesWeight.bytesOf(bucket.settings()));
     }
 
     /** The same for the usage of buckets. */
@@ -57,7 +78,8 @@ public final class ShownBuckets<T> {
                 options -> quotas.usagePageAsync(options)
                         .thenApply(page ->
                                 new Page<>(page.buckets().stream().map(show).toList(), page.next())),
-                pageSize);
+                pageSize,
+                small -> 0);
     }
 
     /** @param patterns as in {@link io.keplerfs.admin.Rights}. Only names that begin as one of them does are read */
@@ -86,10 +108,11 @@ public final class ShownBuckets<T> {
         return pages.apply(options).thenCompose(page -> {
             for (Named<T> bucket : page.entries()) {
                 Optional<T> entry = bucket.entry();
-                if (entry.isPresent() && shown.size() == pageSize) {
+                if (entry.isPresent() && (shown.size() == pageSize || shownBytes >= FULL_BYTES)) {
                     return completedFuture(true);
                 } else if (entry.isPresent()) {
                     shown.add(entry.get());
+                    shownBytes += bytesOf.applyAsInt(entry.get());
                     last = bucket.name();
                 }
             }

@@ -19,6 +19,7 @@ import io.keplerfs.admin.Rights;
 import io.keplerfs.base.async.CompletionFailures;
 import io.keplerfs.client.RemoteCluster;
 import io.keplerfs.files.EmbeddedCluster;
+import io.keplerfs.inner.BucketSearch;
 import io.keplerfs.inner.SweptPath;
 import io.keplerfs.inner.UploadPath;
 import io.keplerfs.text.ExpiryNote;
@@ -35,6 +36,7 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -128,17 +130,18 @@ public final class Provisioning implements AutoCloseable {
     public void addExpiry(KeplerCluster cluster, String application, Map<String, List<ExpiryRule>> byBucket) {
         byBucket.forEach(
                 (bucket, rules) -> missing.add(expiryStep(cluster, bucket, new DeclaredExpiry(application, rules))));
+        DeclaredExpiry none = new DeclaredExpiry(application, List.of());
+        Predicate<BucketInfo> mayHaveRules = listed -> {
+            // A gateway of 0.1.0-M8 lists only the shortest notes.
+            Map<String, String> notes = listed.settings().notes();
+            return !byBucket.containsKey(listed.name())
+                    && (notes.containsKey(ExpiryNote.RULES)
+                            || notes.containsKey(ExpiryNote.ROUND)
+                            || !none.notedIn(listed.settings()).isEmpty());
+        };
         Creation endOthers = () -> {
-            for (BucketInfo listed : cluster.buckets()) {
-                // A listing shows only the shortest notes.
-                Map<String, String> notes = listed.settings().notes();
-                DeclaredExpiry none = new DeclaredExpiry(application, List.of());
-                if (!byBucket.containsKey(listed.name())
-                        && (notes.containsKey(ExpiryNote.RULES)
-                                || notes.containsKey(ExpiryNote.ROUND)
-                                || !none.notedIn(listed.settings()).isEmpty())) {
-                    setExpiry(cluster, listed.name(), none);
-                }
+            for (String bucket : BucketSearch.names(cluster, mayHaveRules)) {
+                setExpiry(cluster, bucket, none);
             }
         };
         deferred.add(new Step("the list of former expiry rules", endOthers, new CompletableFuture<>()));

@@ -201,7 +201,7 @@ final class ExpiryFlags {
         return json;
     }
 
-    /** A listing of buckets leaves out long notes, but has the short one of the round. */
+    /** A node of 0.1.0-M8 lists no long notes, but has the short one of the round. */
     static BucketInfo withRules(KeplerCluster cluster, BucketInfo listed) throws IOException {
         Map<String, String> notes = listed.settings().notes();
         try {

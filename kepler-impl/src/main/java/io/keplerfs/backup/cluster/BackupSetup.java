@@ -1,6 +1,5 @@
 package io.keplerfs.backup.cluster;
 
-import io.keplerfs.BucketInfo;
 import io.keplerfs.BucketSettings;
 import io.keplerfs.FileInfo;
 import io.keplerfs.KeplerCluster;
@@ -11,6 +10,7 @@ import io.keplerfs.base.notes.FollowRule;
 import io.keplerfs.follow.feed.SystemBucket;
 import io.keplerfs.follow.targets.FollowClock;
 import io.keplerfs.follow.targets.OperatorNeededException;
+import io.keplerfs.inner.BucketSearch;
 import io.keplerfs.lock.Lease;
 import io.keplerfs.lock.LeaseOptions;
 import io.keplerfs.restore.RestoreDestination;
@@ -214,13 +214,12 @@ public final class BackupSetup {
     }
 
     private boolean isInUse() throws KeplerException {
-        for (BucketInfo listed : cluster.buckets()) {
-            // A listing leaves out long settings.
+        for (String name : BucketSearch.names(cluster, any -> true)) {
             if (environment
-                            .find(listed.name())
+                            .find(name)
                             .filter(found -> hasMirror(found.settings()))
                             .isPresent()
-                    || hasFiles(listed.name())) {
+                    || hasFiles(name)) {
                 return true;
             }
         }

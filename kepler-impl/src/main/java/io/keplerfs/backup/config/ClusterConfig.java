@@ -68,7 +68,7 @@ public record ClusterConfig(
         List<AccessKeys.Created> keys = keysOf(cluster);
         List<BucketConfig> buckets = new ArrayList<>();
         for (Map.Entry<String, Quota> listed : quotasOf(cluster).entrySet()) {
-            // A listing leaves out long settings, so each bucket is read by itself.
+            // A node of 0.1.0-M8 lists no long settings, so each bucket is read by itself.
             new RestoreDestination(cluster, listed.getKey())
                     .find()
                     .filter(info -> !ReservedNotes.isSystem(info))

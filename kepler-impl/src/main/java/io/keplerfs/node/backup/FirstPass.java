@@ -2,7 +2,6 @@ package io.keplerfs.node.backup;
 
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
-import io.keplerfs.BucketInfo;
 import io.keplerfs.KeplerCluster;
 import io.keplerfs.NotFoundException;
 import io.keplerfs.admin.FollowerStatus;
@@ -11,6 +10,7 @@ import io.keplerfs.base.async.Futures;
 import io.keplerfs.base.async.Loop;
 import io.keplerfs.cluster.view.Releases;
 import io.keplerfs.follow.feed.AwaitedWrites.Status;
+import io.keplerfs.inner.BucketSearch;
 import io.keplerfs.work.Backoff;
 import java.time.Duration;
 import java.util.List;
@@ -94,13 +94,9 @@ final class FirstPass {
 
     private CompletableFuture<List<String>> unfinished() {
         Set<String> left = new ConcurrentSkipListSet<>();
-        return files.bucketsAsync()
-                .thenCompose(all -> Futures.all(
-                        all.stream()
-                                .map(BucketInfo::name)
-                                .filter(backup.plan()::covers)
-                                .toList(),
-                        bucket -> isFinished(bucket).thenApply(isDone -> isDone || left.add(bucket))))
+        return BucketSearch.namesAsync(files, bucket -> backup.plan().covers(bucket.name()))
+                .thenCompose(covered -> Futures.all(
+                        covered, bucket -> isFinished(bucket).thenApply(isDone -> isDone || left.add(bucket))))
                 .thenApply(asked -> List.copyOf(left));
     }
 

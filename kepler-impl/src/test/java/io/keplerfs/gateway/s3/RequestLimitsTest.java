@@ -11,6 +11,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.keplerfs.Bucket;
 import io.keplerfs.BucketInfo;
+import io.keplerfs.BucketSettings;
 import io.keplerfs.InvalidRequestException;
 import io.keplerfs.ListOptions;
 import io.keplerfs.Notes;
@@ -18,6 +19,7 @@ import io.keplerfs.PartUploadInfo;
 import io.keplerfs.PartUploadPage;
 import io.keplerfs.PartUploads;
 import io.keplerfs.PutOptions;
+import io.keplerfs.access.ShownBuckets;
 import io.keplerfs.gateway.s3.protocol.S3Error;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -83,14 +85,23 @@ class RequestLimitsTest {
     }
 
     @Test
-    void aListingOfBucketsHasOnlyTheirShortNotes() throws IOException {
-        String bucket = ANN.newBucket();
-        BucketInfo whole = cluster().changeBucket(bucket, settings -> settings.withNote("long", "a".repeat(3000)));
+    void aPageOfBucketsEndsByWeightAndHasAllTheirNotes() throws IOException {
+        BucketSettings heavy = BucketSettings.DEFAULTS.withNote("long", "a".repeat(250_000));
+        for (int i = 10; i < 22; i++) {
+            cluster().createBucket("heavy-" + i, heavy);
+        }
 
-        assertThat(cluster().buckets())
-                .contains(new BucketInfo(
-                        bucket, whole.createdAt(), whole.settings().withoutNote("long")));
-        assertThat(cluster().bucketInfo(bucket)).isEqualTo(whole);
+        ShownBuckets.Page<BucketInfo> first = ShownBuckets.withSettings(cluster(), 1000, Optional::of)
+                .read(List.of("heavy-*"), "", "")
+                .join();
+        ShownBuckets.Page<BucketInfo> second = ShownBuckets.withSettings(cluster(), 1000, Optional::of)
+                .read(List.of("heavy-*"), "", first.next().orElseThrow())
+                .join();
+
+        assertThat(first.entries())
+                .hasSize(9)
+                .allMatch(bucket -> bucket.settings().equals(heavy));
+        assertThat(second.entries()).extracting(BucketInfo::name).containsExactly("heavy-19", "heavy-20", "heavy-21");
     }
 
     @Test

@@ -45,7 +45,7 @@ final class BucketRoutes {
                 bucket -> caller.rights().allows(Right.READ, bucket.name())
                         ? Optional.of(NoteRights.shown(caller, bucket))
                         : Optional.empty();
-        return new ShownBuckets<>(exchange.cluster(), options.pageSize(), show)
+        return ShownBuckets.withSettings(exchange.cluster(), options.pageSize(), show)
                 .read(
                         caller.rights().patterns(Right.READ),
                         options.prefix(),
