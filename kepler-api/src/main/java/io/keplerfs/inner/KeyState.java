@@ -13,8 +13,9 @@ import java.util.OptionalLong;
  * @param versions with the delete markers, the newest first
  * @param token the highest fencing token of the key, which outlives its file
  * @param keepsVersions whether the bucket has ever had versioning on
+ * @param wasWritten whether the key has a version, or a delete that the owners still remember
  */
-public record KeyState(List<FileVersion> versions, OptionalLong token, boolean keepsVersions) {
+public record KeyState(List<FileVersion> versions, OptionalLong token, boolean keepsVersions, boolean wasWritten) {
     public KeyState {
         versions = List.copyOf(versions);
     }

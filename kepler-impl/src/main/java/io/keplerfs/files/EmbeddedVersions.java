@@ -134,8 +134,8 @@ record EmbeddedVersions(String bucket, FileServices services, AsyncCalls calls)
                     .all(key, history, version -> describe(key, history, version))
                     .thenCombine(
                             services.versions.token(key, value, services.self, left),
-                            (versions, token) ->
-                                    new KeyState(versions, token, keepsVersions || history.provesVersioning()));
+                            (versions, token) -> new KeyState(
+                                    versions, token, keepsVersions || history.provesVersioning(), !value.isNone()));
         });
     }
 

@@ -188,11 +188,11 @@ public record KeyCopy(
          * Returns the stamp for the current copy. The versions are read after the file, so they include each one that its copy replaces.
          */
         Optional<VersionStamp> send(Optional<FileSnapshot> file, Optional<Site.Entry> copy) throws IOException {
-            OlderVersions.Result sent = versions.send(key);
+            OlderVersions.Result sent = versions.send(key, copy);
             hasList = sent.hasList();
             isObsolete = sent.isObsolete();
             sentBytes += sent.sentBytes();
-            return file.map(FileSnapshot::info).map(info -> sent.stampOf(info, copy));
+            return file.map(FileSnapshot::info).map(sent::stampOf);
         }
 
         @Override

@@ -26,6 +26,7 @@ import io.keplerfs.follow.feed.DeliveryTurns;
 import io.keplerfs.follow.targets.KeyRefusedException;
 import io.keplerfs.follow.targets.TargetDownException;
 import io.keplerfs.follow.targets.TargetLink;
+import io.keplerfs.inner.InnerBucket;
 import io.keplerfs.text.S3Notes;
 import io.keplerfs.values.VersionId;
 import java.io.IOException;
@@ -502,7 +503,7 @@ public final class MirrorDelivery implements Delivery {
         return hasWriters() ? Math.min(step, guard.mark().step() - 1) : step;
     }
 
-    /** A comparison must not delete the copy of a file that a restore has left out. A delete by the application does. */
+    /** The copy of a file that a restore has left out stays after a comparison or a refused write. A delete by the application ends it. */
     private boolean keepsCopy(Change change) throws KeplerException {
         if (owner.isEmpty() || !change.version().equals(VersionId.NONE)) {
             return false;
@@ -512,7 +513,8 @@ public final class MirrorDelivery implements Delivery {
             known = owner.get().kept().of(cluster, source.name());
             keptCopies = known;
         }
-        return known.contains(change.key());
+        return known.contains(change.key())
+                && !InnerBucket.require(source).stateOf(change.key()).wasWritten();
     }
 
     /** Whether the policy made a file public both before and after its delete. */

@@ -55,37 +55,43 @@ record OlderVersions(Site site, KnownNames names, ClaimGuard guard, Sender sende
      * @param isObsolete whether the list is to be {@linkplain #deleteList deleted} when the current copy has gone
      */
     record Result(OptionalLong token, boolean hasList, boolean isObsolete, long sentBytes) {
-        /** A token never falls, but a node that does not own the key may not learn it after a put without a token. */
-        VersionStamp stampOf(FileInfo current, Optional<Site.Entry> replaced) {
-            OptionalLong known = replaced.flatMap(Site.Entry::origin)
-                    .flatMap(Origin::stamp)
-                    .map(VersionStamp::token)
-                    .orElse(OptionalLong.empty());
-            return VersionStamp.of(current, VersionStamp.highest(token, known), hasList);
+        VersionStamp stampOf(FileInfo current) {
+            return VersionStamp.of(current, token, hasList);
         }
     }
 
-    Result send(String key) throws IOException {
+    /** A token never falls, but a node that does not own the key may not learn it after a put without a token. */
+    private static OptionalLong tokenOf(KeyState state, Optional<Site.Entry> currentCopy) {
+        OptionalLong known = currentCopy
+                .flatMap(Site.Entry::origin)
+                .flatMap(Origin::stamp)
+                .map(VersionStamp::token)
+                .orElse(OptionalLong.empty());
+        return VersionStamp.highest(state.token(), known);
+    }
+
+    /** @param currentCopy the copy that the caller is about to replace or delete */
+    Result send(String key, Optional<Site.Entry> currentCopy) throws IOException {
         KeyState state = sender.stateOf(key);
         if (!needsList(state) && (!state.keepsVersions() || names.lacks(VersionList.nameOf(key)))) {
-            return new Result(state.token(), false, false, 0);
+            return new Result(tokenOf(state, currentCopy), false, false, 0);
         }
         long sentBytes = 0;
         for (int round = 1; ; round++) {
             try {
                 Optional<Site.Entry> stored = site.stat(VersionList.nameOf(key), Optional.empty());
                 if (stored.isEmpty() && !needsList(state)) {
-                    return new Result(state.token(), false, false, sentBytes);
+                    return new Result(tokenOf(state, currentCopy), false, false, sentBytes);
                 }
                 Set<String> copies = stored.isEmpty() ? Set.of() : copiesOf(key);
                 state = sender.stateOf(key);
-                sentBytes += update(key, state, stored, copies);
+                sentBytes += update(key, state, tokenOf(state, currentCopy), stored, copies);
 
                 KeyState later = sender.stateOf(key);
                 if (later.equals(state) || round == MOST_ROUNDS) {
                     boolean isObsolete =
                             state.versions().isEmpty() && state.token().isEmpty();
-                    return new Result(state.token(), true, isObsolete, sentBytes);
+                    return new Result(tokenOf(state, currentCopy), true, isObsolete, sentBytes);
                 }
                 state = later;
             } catch (PreconditionFailedException otherWriter) {
@@ -121,7 +127,7 @@ record OlderVersions(Site site, KnownNames names, ClaimGuard guard, Sender sende
     }
 
     /** Returns the bytes that it has sent. */
-    private long update(String key, KeyState state, Optional<Site.Entry> stored, Set<String> copies)
+    private long update(String key, KeyState state, OptionalLong token, Optional<Site.Entry> stored, Set<String> copies)
             throws IOException {
         Optional<VersionId> current = state.current().map(FileInfo::version);
         List<FileVersion> listed = Lists.reverse(worthKeeping(state)).stream()
@@ -131,9 +137,7 @@ record OlderVersions(Site site, KnownNames names, ClaimGuard guard, Sender sende
         VersionList wanted = new VersionList(
                 key,
                 current,
-                current.isPresent()
-                        ? Optional.empty()
-                        : state.token().stream().boxed().findAny(),
+                token.stream().boxed().findAny(),
                 listed.stream().map(Line::of).toList());
         boolean isEqual = stored.flatMap(Site.Entry::origin)
                 .map(Origin::sha256)

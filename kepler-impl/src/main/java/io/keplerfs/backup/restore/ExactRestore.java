@@ -70,7 +70,7 @@ final class ExactRestore {
     /** S3 refuses the requests of a node whose clock differs by more. */
     private static final Duration CLOCKS_DIFFER = Duration.ofMinutes(15);
 
-    private static final KeyState NOTHING = new KeyState(List.of(), OptionalLong.empty(), false);
+    private static final KeyState NOTHING = new KeyState(List.of(), OptionalLong.empty(), false, false);
 
     private final InnerBucket bucket;
     private final Site site;
@@ -256,11 +256,12 @@ final class ExactRestore {
         }
     }
 
-    /** A current version that was an older one before is written from its line, and only its current copy has the token. */
+    /** A current version that was an older one before is written from its line. If the list lacks the token, its current copy has it. */
     private OptionalLong tokenOf(VersionList list) throws IOException {
-        if (list.lines().stream()
-                .noneMatch(
-                        line -> list.current().equals(Optional.of(line.stamp().id())))) {
+        if (list.token().isPresent()
+                || list.lines().stream()
+                        .noneMatch(line ->
+                                list.current().equals(Optional.of(line.stamp().id())))) {
             return list.token().stream().mapToLong(Long::longValue).max();
         }
         return site.stat(SiteKeys.ofCopy(list.key()), Optional.empty())

@@ -16,8 +16,8 @@ import java.util.Optional;
 import java.util.OptionalLong;
 
 /**
- * What a key has besides its current file: older versions, delete markers, and the fencing token of a deleted file. A site has it only
- * for the keys that have had any of these. With HASH for the SHA-256 of the key, its objects are:
+ * What a key has besides its current file: older versions, delete markers, and its fencing token. A site has it only for the keys that
+ * have had older versions, markers, or a token without a file. With HASH for the SHA-256 of the key, its objects are:
  *
  * <pre>
  * .kepler/lists/HASH        {"format":1,"key":"a.txt","current":ID,"token":7,"versions":[{"stamp":TEXT,"copy":FINGERPRINT}]}
@@ -25,7 +25,7 @@ import java.util.OptionalLong;
  * </pre>
  *
  * @param current the version that was current. It has a line too if it was an older version before
- * @param token present only if the key has no current file, whose stamp would have it
+ * @param token the highest one of the key. The stamp of the current copy has it too, but that copy is written after the list
  * @param lines the oldest first
  */
 public record VersionList(String key, Optional<VersionId> current, Optional<Long> token, List<Line> lines) {

@@ -15,9 +15,11 @@ import io.keplerfs.KeplerException;
 import io.keplerfs.KeplerNode;
 import io.keplerfs.KeplerOptions;
 import io.keplerfs.PreconditionFailedException;
+import io.keplerfs.PutOptions;
 import io.keplerfs.admin.MirrorCopy.Outcome;
 import io.keplerfs.admin.MirrorCopy.Report;
 import io.keplerfs.admin.MirrorCopy.RestoreOptions;
+import io.keplerfs.admin.MirrorOptions;
 import io.keplerfs.backup.restore.SiteCopy;
 import io.keplerfs.backup.site.SourceNode;
 import io.keplerfs.restore.InnerCopy.Adoption;
@@ -111,6 +113,41 @@ class HoldsOfCopiesTest {
         for (String key : files.keySet()) {
             assertThat(holdOf(restored, key)).as(key).isEqualTo(files.get(key));
         }
+    }
+
+    /** The mirror of a writer who waits does not learn whether the write was a delete, or was refused. */
+    @Test
+    void theCopyOfAFileThatARestoreHasLeftOutGoesOnlyWithItsDelete() throws IOException {
+        two.mirror("deleted", "refused", "other");
+        restoreAfterLoss(RestoreOptions.defaults().withKey("other"));
+        successorsCopy().adopt(true, finding -> {});
+        MirrorDelivery mirror = new MirrorDelivery(
+                successor.cluster(),
+                successor.cluster().bucketInfo(name),
+                MirrorOptions.defaults(),
+                two.site,
+                two.link(),
+                new SourceNode(
+                        2,
+                        () -> 0,
+                        two.wrappingKeys,
+                        Optional.of(new SourceNode.BackupOwner(
+                                "offsite",
+                                List::of,
+                                Optional::empty,
+                                () -> true,
+                                (cluster, bucket) -> Set.of("deleted", "refused")))));
+        mirror.begin(new ManualPosition());
+        mirror.beforeChanges(List.of());
+
+        restored.delete("deleted");
+        assertThatThrownBy(() -> restored.put("refused", new byte[1], PutOptions.ifMatch("*")))
+                .isInstanceOf(KeplerException.class);
+        mirror.deliverNow("deleted");
+        mirror.deliverNow("refused");
+
+        assertThat(two.copies.exists("deleted")).isFalse();
+        assertThat(two.copies.exists("refused")).isTrue();
     }
 
     @Test

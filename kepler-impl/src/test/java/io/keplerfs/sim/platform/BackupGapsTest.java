@@ -680,6 +680,39 @@ class BackupGapsTest {
         });
     }
 
+    /** Most keys have other owners than the node of the mirror, which may not learn their token after the second put. */
+    @Test
+    void aTokenOutlastsAPutWhoseCopyHasNotArrived() {
+        PlatformPlan plan = withBackup(false);
+        plan.instances = 5;
+        play(plan, run -> {
+            List<String> keys =
+                    IntStream.range(0, 6).mapToObj(number -> "fenced" + number).toList();
+            new CatalogScenes(run)
+                    .ask(cluster -> cluster.changeBucket(
+                            World.BUCKET, now -> now.withVersioning(BucketSettings.Versioning.ON)));
+            keys.forEach(key -> done(run, bucket -> bucket.putAsync(key, new byte[1], HASTY.withFencingToken(7))));
+            run.world.pass(Duration.ofSeconds(30));
+            run.offsite().refused.addAll(keys);
+            for (String key : keys) {
+                assertThat(failureOf(run, any(run), bucket -> bucket.putAsync(key, new byte[2], HASTY)))
+                        .isPresent();
+            }
+            BackupScenes scenes = new BackupScenes(run);
+            scenes.loseAll(run.platform.wanted());
+            run.offsite().refused.clear();
+            scenes.startEmpty(3);
+            scenes.awaitRestore();
+
+            for (String key : keys) {
+                assertThat(failureOf(
+                                run, any(run), bucket -> bucket.putAsync(key, new byte[3], HASTY.withFencingToken(6))))
+                        .as(key)
+                        .containsInstanceOf(PreconditionFailedException.class);
+            }
+        });
+    }
+
     @Test
     void theLastReleaseCannotReadTheRunsOfAMirrorBelowTheRoot() {
         play(withBackup(true), run -> {
