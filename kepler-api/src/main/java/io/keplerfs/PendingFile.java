@@ -174,11 +174,23 @@ public final class PendingFile extends OutputStream {
     }
 
     private PartSender sendPart() throws IOException {
-        PartSender begun = sender();
-        begun.put(new PartSender.Part(++parts, part::content, ofPart()));
+        try {
+            sender().put(new PartSender.Part(++parts, part::content, ofPart()));
+        } catch (ForbiddenException refused) {
+            throw refused.isQuotaExceeded() && options.isRetry() ? stillUnknown(refused) : refused;
+        }
         part.beginAt(sizeBytes);
         options.progress().onProgress(sizeBytes, -1);
-        return begun;
+        return sender();
+    }
+
+    /** Only the completion learns the outcome of the first attempt. */
+    private IndeterminateException stillUnknown(ForbiddenException noRoom) {
+        return new IndeterminateException(
+                "the first attempt to write " + this + " may have taken the room that its retry needs: "
+                        + noRoom.getMessage(),
+                options.version().orElseThrow(),
+                noRoom);
     }
 
     /** The first call begins the upload. */

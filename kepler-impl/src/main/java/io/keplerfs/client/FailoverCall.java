@@ -256,7 +256,10 @@ final class FailoverCall<T> {
     private void broken(Attempt attempt, IOException cause) throws IOException {
         if (request.http().body() instanceof UploadBody upload
                 && upload.content().sourceFailure() != null) {
-            throw Objects.requireNonNull(upload.content().sourceFailure());
+            IOException ofSource = Objects.requireNonNull(upload.content().sourceFailure());
+            throw mayHaveHappened
+                    ? inDoubt(new UnavailableException(request.what() + ": " + ofSource, ofSource))
+                    : ofSource;
         }
         boolean nothingHappened = request.write().isEmpty() || !attempt.mayHaveArrived();
         mayHaveHappened |= !nothingHappened;

@@ -25,6 +25,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
 import java.util.concurrent.CompletableFuture;
+import mockwebserver3.Dispatcher;
 import mockwebserver3.MockResponse;
 import mockwebserver3.MockWebServer;
 import mockwebserver3.RecordedRequest;
@@ -186,6 +187,27 @@ class UploadTest {
                 .isInstanceOf(FileSystemException.class)
                 .hasMessageContaining("the file changed while it was sent");
         assertThat(gateways.b().getRequestCount()).isZero();
+    }
+
+    @Test
+    void aLocalFileThatIsCutAfterALostAnswerLeavesItsPutInDoubt(@TempDir Path directory) throws Exception {
+        Path file = Files.write(directory.resolve("q3"), new byte[100]);
+        gateways.a().setDispatcher(new Dispatcher() {
+            @Override
+            public MockResponse dispatch(RecordedRequest whole) {
+                cut(file);
+                return new MockResponse.Builder()
+                        .onResponseStart(new SocketEffect.CloseSocket())
+                        .build();
+            }
+        });
+        gateways.b().enqueue(stored().build());
+
+        assertThatThrownBy(() -> gateways.reports().put("q3", file, THIS_VERSION))
+                .isInstanceOfSatisfying(
+                        IndeterminateException.class,
+                        doubt -> assertThat(doubt.version()).isEqualTo(VERSION))
+                .hasMessageContaining("the file changed while it was sent");
     }
 
     private static void cut(Path file) {

@@ -5,8 +5,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.keplerfs.Bucket;
+import io.keplerfs.BucketSettings;
 import io.keplerfs.Credentials;
+import io.keplerfs.FileInfo;
 import io.keplerfs.ForbiddenException;
+import io.keplerfs.IndeterminateException;
 import io.keplerfs.KeplerCluster;
 import io.keplerfs.ListOptions;
 import io.keplerfs.PutOptions;
@@ -22,12 +25,14 @@ import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.nio.file.FileSystem;
 import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.List;
 import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
+import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -83,6 +88,23 @@ class QuotaRoutesTest {
         quotas.set("remote", Quota.NONE);
         bucket.put("b", new byte[41]);
         assertThat(quotas.usage("remote").quota()).isEqualTo(Quota.NONE);
+    }
+
+    @Test
+    void aRetryInPartsIsNotRefusedForTheRoomThatItsFirstAttemptHasTaken(@TempDir Path directory) throws IOException {
+        remote.createBucket("retries", BucketSettings.DEFAULTS.withVersioning(BucketSettings.Versioning.ON));
+        Bucket bucket = remote.bucket("retries");
+        Path large = Files.write(directory.resolve("large"), new byte[65 << 20]);
+        FileInfo first = bucket.put("a", large);
+        quotas.set("retries", Quota.NONE.withBytes(66 << 20));
+        PutOptions retry = PutOptions.defaults().retryOf(first.version());
+
+        assertThat(bucket.put("a", large, retry).version()).isEqualTo(first.version());
+        assertThatThrownBy(() -> bucket.write("a", retry, out -> Files.copy(large, out)))
+                .isInstanceOf(IndeterminateException.class)
+                .hasMessageContaining("has a quota of");
+        assertRefused(() -> bucket.put("a", large));
+        assertRefused(() -> bucket.write("a", out -> Files.copy(large, out)));
     }
 
     @Test
