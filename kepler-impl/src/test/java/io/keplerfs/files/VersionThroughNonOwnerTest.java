@@ -9,10 +9,13 @@ import io.keplerfs.Notes;
 import io.keplerfs.PreconditionFailedException;
 import io.keplerfs.PutOptions;
 import io.keplerfs.base.async.Futures;
+import io.keplerfs.base.rules.SelfCopy;
+import io.keplerfs.base.wire.FormatLevel;
 import io.keplerfs.cluster.rpc.MessageKind;
 import io.keplerfs.files.format.BucketRecord;
 import io.keplerfs.sim.Patch;
 import io.keplerfs.spi.RegisterKey;
+import io.keplerfs.text.AttributeNotes;
 import io.keplerfs.values.NodeId;
 import io.keplerfs.values.VersionId;
 import java.time.Duration;
@@ -25,6 +28,7 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Writes versions through nodes that do not own their key. */
@@ -41,7 +45,11 @@ class VersionThroughNonOwnerTest {
         private final Random random = new Random(1);
 
         Scene() {
-            cluster = new VirtualCluster(6);
+            this(FormatLevel.NEWEST);
+        }
+
+        Scene(FormatLevel level) {
+            cluster = new VirtualCluster(6, level);
             bucket = new VersionedBucket(cluster);
             bucket.set(Versioning.ON);
             cluster.pass(Duration.ofSeconds(1));
@@ -92,6 +100,35 @@ class VersionThroughNonOwnerTest {
 
         assertThat(scene.bytesOfEach(5, scene.others, TINY)).isLessThan(15_000);
         assertThat(scene.requests).doesNotContain(MessageKind.PREPARE);
+    }
+
+    @ParameterizedTest
+    @EnumSource(names = {"SIX", "SEVEN"})
+    void aRewriteKeepsThePermissionsThatItsFileHasAtTheCommit(FormatLevel level) {
+        Scene scene = new Scene(level);
+        int node = scene.others.get(0);
+        PutOptions closed = PutOptions.defaults().withNotes(Notes.NONE.with(AttributeNotes.PERMISSIONS, "rw-------"));
+        PutOptions outdated = closed.withNotes(Notes.NONE.with(AttributeNotes.PERMISSIONS, "rw-r--r--"));
+        scene.cluster.await(scene.cluster.putLater(node, KEY, TINY, closed));
+
+        scene.cluster.await(scene.cluster.putLater(node, KEY, TINY, outdated.withKeptAttributes()));
+
+        assertThat(scene.bucket.history(KEY).newest().orElseThrow().manifest().notes())
+                .isEqualTo(closed.notes());
+    }
+
+    @Test
+    void aConditionThatAnOwnerOfTheLastReleaseWouldMisreadIsNotForwarded() {
+        Scene scene = new Scene(FormatLevel.SIX);
+        int node = scene.others.get(0);
+        FileInfo file = scene.cluster.await(scene.put(node, TINY));
+        assertThat(scene.requests).contains(MessageKind.FORWARD);
+        scene.requests.clear();
+
+        PutOptions guarded = SelfCopy.guarded(PutOptions.defaults(), file.etag(), file.notes());
+        scene.cluster.await(scene.cluster.putLater(node, KEY, TINY, guarded));
+
+        assertThat(scene.requests).doesNotContain(MessageKind.FORWARD);
     }
 
     @ParameterizedTest
