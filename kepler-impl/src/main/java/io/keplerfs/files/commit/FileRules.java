@@ -404,7 +404,13 @@ public final class FileRules {
             RegisterKey key, RegisterValue written, RegisterValue current, long mergedMillis) {
         long own = Manifest.tokenOf(written).orElse(0);
         long other = Manifest.tokenOf(current).orElse(0);
+        // An owner that has missed writes can hand over a version that the tombstone of its own cluster no longer
+        // names.
+        boolean isOfSameMerge = !current.isNone()
+                && Manifest.writtenOf(current).isTakenOver()
+                && current.writtenMillis() >= mergedMillis;
         boolean isUnrelatedDelete = current.absent()
+                && !isOfSameMerge
                 && !current.isNone()
                 && !current.descendsFrom(written.id())
                 && Manifest.writtenOf(current).clusterMillis() < mergedMillis;
@@ -415,7 +421,11 @@ public final class FileRules {
                         && !mayBeCopyFrom(current, written));
         if (own == other ? !isUnrelatedDelete && isCurrentLater : other > own) {
             return Plain.SUPERSEDED;
-        } else if (written.absent() && !current.absent() && !written.descendsFrom(current.id()) && own == other) {
+        } else if (written.absent()
+                && !current.absent()
+                && !isOfSameMerge
+                && !written.descendsFrom(current.id())
+                && own == other) {
             return Plain.UNCHANGED;
         }
         return new Replacement(new ChangeFunction.Write(written.payload(), written.absent(), own, written.ancestors()));

@@ -100,9 +100,13 @@ public final class FormerClusterFiles {
                 && node.views().ownership().isPresent();
         if (!isHandingOver) {
             idleNanos = started;
-        }
-        if (!isHandingOver || (!isMember() && started - idleNanos < PATIENCE.toNanos())) {
             return completedFuture(false);
+        } else if (!isMember() && started - idleNanos < PATIENCE.toNanos()) {
+            // This node takes deletes already, and another one may be the first to hand their files over.
+            return completedFuture(node.views().former().latest())
+                    .thenCompose(Futures.ifPresent(
+                            former -> buckets.enteredMillis(former).thenAccept(noted -> {})))
+                    .thenApply(noted -> false);
         }
         int counted = stuck + MOST_PENDING;
         return node.loop()
@@ -136,19 +140,25 @@ public final class FormerClusterFiles {
     private CompletableFuture<Void> handOver(Page page) {
         // Later writes through this node must not look as if they came from the former cluster.
         page.rows().forEach(row -> clock.observe(row.accepted().time()));
-        Map<String, Optional<String>> spaces = new ConcurrentHashMap<>();
+        // A node of 0.1.0-M8 tells only when it has begun.
         return buckets.beganMillis(page.cluster())
                 .thenCompose(began -> takeOverBuckets(page, began)
-                        .thenCompose(taken -> findSpaces(page, spaces))
-                        .thenCompose(found -> Futures.all(page.rows(), row -> copyRecord(row, spaces, began)))
-                        .thenCompose(copied -> node.disk().write(tables -> {
-                            page.rows().stream()
-                                    .filter(row -> !isRecord(row.key())
-                                            && presentSpace(row, spaces).isPresent())
-                                    .forEach(row -> takeOver(tables, row, began));
-                            FormerClusterRows.removeFirst(tables);
-                        })))
+                        .thenCompose(taken -> buckets.enteredMillis(page.cluster()))
+                        .thenCompose(entered -> handOverRows(page, Math.min(began, entered))))
                 .thenAccept(done -> node.queue().wakeUp());
+    }
+
+    private CompletableFuture<?> handOverRows(Page page, long mergedMillis) {
+        Map<String, Optional<String>> spaces = new ConcurrentHashMap<>();
+        return findSpaces(page, spaces)
+                .thenCompose(found -> Futures.all(page.rows(), row -> copyRecord(row, spaces, mergedMillis)))
+                .thenCompose(copied -> node.disk().write(tables -> {
+                    page.rows().stream()
+                            .filter(row -> !isRecord(row.key())
+                                    && presentSpace(row, spaces).isPresent())
+                            .forEach(row -> takeOver(tables, row, mergedMillis));
+                    FormerClusterRows.removeFirst(tables);
+                }));
     }
 
     private CompletableFuture<Void> takeOverBuckets(Page page, long beganMillis) {
@@ -193,11 +203,11 @@ public final class FormerClusterFiles {
         return formerSpace(row).flatMap(space -> spaces.getOrDefault(space, Optional.empty()));
     }
 
-    private void takeOver(Store.Transaction tables, RegisterRow row, long beganMillis) {
+    private void takeOver(Store.Transaction tables, RegisterRow row, long mergedMillis) {
         try {
             RegisterValue value = RegisterValue.withHistory(row);
             if (!value.isNone()) {
-                FormerClusterWrites.note(tables, value.time(), beganMillis);
+                FormerClusterWrites.note(tables, value.time(), mergedMillis);
                 Ballot ballot = new Ballot(value.time(), node.rpc().self());
                 byte[] pending = FormerClusterWrites.asFastWrite(value).encode();
                 fastWrites.add(tables, new PendingWriteRow(row.key(), value.id(), ballot, pending));
@@ -210,7 +220,7 @@ public final class FormerClusterFiles {
     }
 
     /** Copies a conflict or the like, unless this cluster has or had the same record. */
-    private CompletableFuture<?> copyRecord(RegisterRow row, Map<String, Optional<String>> spaces, long beganMillis) {
+    private CompletableFuture<?> copyRecord(RegisterRow row, Map<String, Optional<String>> spaces, long mergedMillis) {
         RegisterKey key = row.key();
         // An unfinished upload in parts ends with its cluster, and its sender begins anew. Usage is counted anew.
         if (!isRecord(key)
@@ -222,7 +232,7 @@ public final class FormerClusterFiles {
         }
         RegisterValue value = RegisterValue.decode(row.value());
         if (key.bucket().equals(BucketRecord.KEYS) && !value.isNone()) {
-            return copyAccessKey(key, value, fastWrites.ageCheck().mayHideDelete(beganMillis));
+            return copyAccessKey(key, value, fastWrites.ageCheck().mayHideDelete(mergedMillis));
         }
         Optional<RegisterKey> copy = key.bucket().equals(ConflictRecord.CONFLICTS)
                 ? presentSpace(row, spaces).map(space -> ConflictRecord.movedTo(space, key))

@@ -13,7 +13,7 @@ import java.util.OptionalLong;
  * Marks the pending writes that come from a former cluster. See {@link FormerClusterFiles}.
  *
  * <pre>
- * setting "files taken over"      long time of the latest | long began    of a former cluster
+ * setting "files taken over"      long time of the latest | long merged   of a former cluster
  * </pre>
  */
 final class FormerClusterWrites {
@@ -24,17 +24,17 @@ final class FormerClusterWrites {
     /**
      * Called in the transaction that takes over a version.
      *
-     * @param beganMillis when the first node of that cluster began to hand over its files
+     * @param mergedMillis when the first node of that cluster has entered this one
      */
-    static void note(Store.Transaction tables, long time, long beganMillis) {
+    static void note(Store.Transaction tables, long time, long mergedMillis) {
         long latest = tables.setting(TAKEN_OVER)
                 .map(bytes -> new WireReader(bytes).int64())
                 .orElse(0L);
-        WireWriter setting = new WireWriter().int64(Math.max(time, latest)).int64(beganMillis);
+        WireWriter setting = new WireWriter().int64(Math.max(time, latest)).int64(mergedMillis);
         tables.putSetting(TAKEN_OVER, setting.toBytes());
     }
 
-    /** When the files of the former cluster of a pending write began to arrive. Empty if it was written in the present cluster. */
+    /** When the former cluster of a pending write has entered this one. Empty if it was written in the present cluster. */
     static OptionalLong mergedMillis(Store.Snapshot tables, RegisterValue written) {
         return tables.setting(TAKEN_OVER)
                 .map(WireReader::new)

@@ -91,6 +91,35 @@ class FileRulesTest {
                 .containsExactlyElementsOf(cells.split(row));
     }
 
+    /** An owner that had missed many writes has handed over an old version, which the tombstone no longer names. */
+    @Test
+    void aDeleteOutlastsAnOldVersionOfItsOwnClusterInEitherOrderOfAMerge() {
+        long mergedMillis = 5000;
+        RegisterValue old = new RegisterValue(
+                SEEN, 1, List.of(), 0, false, manifest(SEEN).takenOver().toBytes());
+        WriteTime later = new WriteTime(2000, 2000, false).takenOver();
+        RegisterValue delete =
+                new RegisterValue(OTHER, 2, List.of(), 0, true, Manifest.tombstone(OptionalLong.empty(), later));
+
+        assertThat(afterMerge(old.writtenAt(mergedMillis), delete, mergedMillis))
+                .isEqualTo("conflict");
+        assertThat(afterMerge(delete.writtenAt(mergedMillis), old, mergedMillis))
+                .isEqualTo("loses");
+        assertThat(afterMerge(old.writtenAt(mergedMillis - 1), delete, mergedMillis))
+                .as("an earlier merge")
+                .isEqualTo("same");
+        assertThat(afterMerge(delete.writtenAt(mergedMillis - 1), old, mergedMillis))
+                .as("an earlier merge")
+                .isEqualTo("go");
+    }
+
+    private static String afterMerge(RegisterValue current, RegisterValue arriving, long mergedMillis) {
+        return describe(FileRules.decide(
+                new FileRules.State(
+                        KEY, current, History.of(current), BucketSettings.DEFAULTS, NOW, FormatLevel.NEWEST),
+                new FileChange.Delivery(arriving, false, false, Set.of(), Set.of(), OptionalLong.of(mergedMillis))));
+    }
+
     @Test
     void theTableHasEveryKindOfChange() {
         assertThat(rows().stream()

@@ -171,6 +171,27 @@ class ClusterMergeStoriesTest {
     }
 
     @Test
+    void aDeleteRightAfterTheMergeHoldsAlthoughItsFileArrivesLater() {
+        ClustersApart apart = new ClustersApart(1, List.of(3, 1));
+        WholeNode large = apart.clusters.get(0).get(0);
+        WholeNode small = apart.clusters.get(1).get(0);
+        apart.put(large, "other", "of the large cluster");
+        apart.put(small, "deleted", "of the small cluster");
+        apart.meet();
+        apart.loop.runUntil(
+                () -> small.formerCluster().isPresent() && small.ownership() != null && !small.isAnnouncingMerge(),
+                Duration.ofMinutes(10));
+        small.crash();
+
+        apart.await(ClustersApart.files(large).deleteAsync("deleted"));
+        apart.pass(Duration.ofSeconds(1));
+        small.start();
+        apart.awaitOne(apart.nodes);
+
+        assertThat(apart.read(small, "deleted")).isEqualTo(ClustersApart.MISSING);
+    }
+
+    @Test
     void aVersionWithAFencingTokenStaysAlthoughTheOtherIsLater() {
         ClustersApart apart = new ClustersApart(5, List.of(2, 1));
         WholeNode large = apart.clusters.get(0).get(0);
