@@ -65,12 +65,12 @@ public record NodeInternals(NodeParts parts) {
 
     public void startWithProvider(int replication, Membership.Local local) {
 
-        parts.start(local.self(), replication, List.of("the seed provider"), local);
+        parts.start(local.self(), replication, List.of("the seed provider"), local, Optional.empty());
     }
 
     /** Starts a node that has a view, without the jobs that gossip, compare and check by the clock. Call it on the loop. */
     public void startQuietly(int replication, Membership.Local local) {
-        parts.startMembership(local.self(), replication, local.seeds(), local);
+        parts.startMembership(local.self(), replication, local.seeds(), local, Optional.empty());
         parts.queue().start();
         parts.cluster().start();
     }

@@ -2,6 +2,7 @@ package io.keplerfs.node;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import io.keplerfs.Bucket;
 import io.keplerfs.BucketInfo;
@@ -36,6 +37,7 @@ import io.keplerfs.spi.Store;
 import io.keplerfs.values.VersionId;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
@@ -180,6 +182,56 @@ class VersionSalvageTest {
                         .as(key)
                         .contains(Notes.NONE);
             }
+        }
+    }
+
+    /** A cluster of its own would collect the chunks, because none of its files names them. */
+    @Test
+    void aDirectoryThatWasResetForPeersFoundsNoClusterAndCanStillBeRebuilt() throws IOException {
+        byte[] content = new byte[1 << 20];
+        try (KeplerNode only = start("only")) {
+            only.cluster().createBucket("photos").put("a", content);
+        }
+        Files.delete(home.resolve("only/meta.db"));
+        Path aside = Salvage.renew(home.resolve("only"), part -> {}).aside();
+
+        try (KeplerNode alone = start("only")) {
+            await().untilAsserted(() -> assertThat(alone.health().reason()).contains("kepler rebuild --into"));
+            assertThat(alone.health().ready()).isFalse();
+        }
+
+        try (Salvage salvage = Salvage.open(List.of(aside, home.resolve("only/chunks")));
+                KeplerNode fresh = start("fresh")) {
+            salvage.restoreInto(fresh.cluster(), result -> {});
+            assertThat(fresh.cluster().bucket("photos").get("a")).isEqualTo(content);
+        }
+    }
+
+    @Test
+    void aLaterRebuildOfAMarkerLeavesTheTrashAlone() throws IOException {
+        String trash = new UploadPath("uploads", "").trash();
+        try (KeplerNode lost = start("lost")) {
+            lost.cluster().createBucket("uploads", BucketSettings.DEFAULTS.withVersioning(Versioning.ON));
+            Bucket uploads = lost.cluster().bucket("uploads");
+            for (String key : List.of("swept", "deleted")) {
+                FileInfo file = uploads.put(key, new byte[1]);
+                uploads.delete(key);
+                uploads.versions().delete(key, file.version(), DeleteOptions.defaults());
+            }
+        }
+
+        try (Salvage salvage = Salvage.open(List.of(home.resolve("lost")));
+                KeplerNode fresh = start("fresh")) {
+            fresh.cluster().createBucket("uploads");
+            fresh.cluster().createBucket(trash, BucketSettings.DEFAULTS.withNote(UploadPath.TRASH_MARK, "uploads"));
+            FileInfo entry = fresh.cluster().bucket(trash).put("swept", new byte[1]);
+            Map<String, Outcome> outcomes = new HashMap<>();
+            salvage.restoreInto(
+                    fresh.cluster(), result -> outcomes.put(result.file().key(), result.outcome()));
+
+            assertThat(fresh.cluster().bucket(trash).find("swept").map(FileInfo::version))
+                    .contains(entry.version());
+            assertThat(outcomes).isEqualTo(Map.of("swept", Outcome.OTHER_VERSION_PRESENT, "deleted", Outcome.RESTORED));
         }
     }
 

@@ -206,7 +206,8 @@ public final class RebuildCommand extends Subcommand implements Callable<Integer
                         + " chunks (" + Amounts.bytes(renewed.chunkBytes()) + ").\nStart it as '" + renewed.label()
                         + "' with its SEEDS. It then takes the place of its old member, " + renewed.oldId()
                         + ".\nOnly with REPLACE_SAME_LABEL=false, also run: kepler evict " + renewed.oldId()
-                        + "\nThe old metadata is in " + renewed.aside() + ". Delete it when everything works.",
+                        + "\nThe old metadata is in " + renewed.aside()
+                        + ". It has the content of small files, so delete it when the cluster is redundant again.",
                 () -> json(renewed));
         return ExitCode.OK;
     }

@@ -119,7 +119,7 @@ final class RecoveryPage implements AutoCloseable {
         // A command without one of these addresses would call the default port, which is none of the test.
         assertThat(line)
                 .matches(
-                        "(mkdir|cp|kepler rebuild --(list|drill|from-peers)) .*|kepler .* http://127.0.0.1:300[19]\\b.*");
+                        "(mkdir|cp|rm|kepler rebuild --(list|drill|from-peers)) .*|kepler .* http://127.0.0.1:300[19]\\b.*");
         return shell(
                 home,
                 line.replace("http://127.0.0.1:3001", daemons.a().url()).replace("http://127.0.0.1:3009", drill.url()));

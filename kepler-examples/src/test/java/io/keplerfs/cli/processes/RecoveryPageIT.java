@@ -178,6 +178,7 @@ class RecoveryPageIT {
                 .hasSize(3)
                 .noneMatch(member -> member.id().equals(old))
                 .anyMatch(member -> member.label().equals("node-c"));
+        assertThat(lost.dataDirectory().resolve("lost-" + old)).doesNotExist();
         daemons.b().terminate();
         awaitEverything(lost);
         assertThat(chunkFiles(lost)).as("not one chunk was sent again").isEqualTo(chunks);

@@ -79,14 +79,20 @@ public final class Discovery {
      * Call once, when the node has its ports.
      *
      * @param seeds the seeds as messages name them. Empty if this node needs none
+     * @param mayOnlyJoin why this node must not found a cluster, if so
      */
     public ClusterEntry chooseEntry(
-            MemberInfo self, int replication, List<String> seeds, Membership.Local local, ViewProposer proposer) {
+            MemberInfo self,
+            int replication,
+            List<String> seeds,
+            Membership.Local local,
+            Optional<String> mayOnlyJoin,
+            ViewProposer proposer) {
         ClusterFounding.Rules rules = new ClusterFounding.Rules(
                 seeds,
                 membership::seeds,
                 memory.filter(ClusterMemory::choosesFounder).isPresent() ? 1 : settings.expectedNodes(),
-                local.keys().weakness(),
+                mayOnlyJoin.or(local.keys()::weakness),
                 memory.map(ClusterFounding.Registry.class::cast));
         ClusterEntry founder = views.ownsData()
                 ? new ClusterFounding(

@@ -28,6 +28,7 @@ import io.keplerfs.base.encryption.KeyProof;
 import io.keplerfs.base.rules.BucketRules;
 import io.keplerfs.base.rules.MirrorBookkeeping;
 import io.keplerfs.files.lookup.SalvagedVersion;
+import io.keplerfs.inner.UploadPath;
 import io.keplerfs.restore.RestoreDestination;
 import io.keplerfs.restore.RestorePlan;
 import io.keplerfs.restore.UserFiles;
@@ -326,6 +327,9 @@ record BucketRestore(
                 .map(found -> found.file().etag());
         OptionalLong token = version.token();
         if (version.isMarker()) {
+            if (etag.isEmpty()) {
+                requireNoCopyInTrash(file.key());
+            }
             DeleteOptions delete = etag.map(DeleteOptions::ifMatch)
                     .orElse(DeleteOptions.defaults())
                     .withVersion(file.version());
@@ -361,6 +365,17 @@ record BucketRestore(
         }
         try (InputStream content = version.open()) {
             return bucket().put(file.key(), content, described.apply(condition)).versioned();
+        }
+    }
+
+    /** A delete that names no version also deletes the copy in the trash, which an earlier run may have restored. */
+    private void requireNoCopyInTrash(String key) throws KeplerException {
+        UploadPath swept = new UploadPath(name, "");
+        if (swept.covers(key)
+                && new RestoreDestination(cluster, swept.trash()).find().isPresent()
+                && cluster.bucket(swept.trash()).exists(key)) {
+            throw new PreconditionFailedException(
+                    "the file is deleted already, and this delete marker would remove its copy from " + swept.trash());
         }
     }
 
