@@ -53,7 +53,6 @@ class PlantedSweepBugsTest {
         "sweep-trusts-a-query-that-hides-most, must not be touched",
         "sweep-ignores-holds, documents/held must not be touched",
         "sweep-leaves-its-folder, must not be touched",
-        "sweep-deletes-a-changed-file, has an older content",
         "trash-expires-early, is gone for good"
     })
     void aPlantedBugIsFound(String bug, String violation) {
@@ -67,6 +66,14 @@ class PlantedSweepBugsTest {
                     .as("without the bug")
                     .isEmpty();
         }
+    }
+
+    @Test
+    void aStoryFindsTheDeleteOfAChangedFile() {
+        assertFound(
+                "sweep-deletes-a-changed-file",
+                "files after the sweep",
+                SweepStoriesTest::aFileThatIsWrittenAgainAfterItsCopyToTheTrashStays);
     }
 
     @Test

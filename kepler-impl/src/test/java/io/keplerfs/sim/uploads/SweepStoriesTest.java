@@ -2252,6 +2252,17 @@ class SweepStoriesTest {
     }
 
     @Test
+    void aFileThatIsWrittenAgainAfterItsCopyToTheTrashStays() {
+        oneFileLosesItsRow();
+        before.put("deleteBatchAsync", () -> files.put("documents/unused", "later".getBytes(UTF_8)));
+
+        call(sweeper::sweep);
+
+        assertThat(in(files)).as("files after the sweep").containsExactly("unused", "used");
+        assertThat(call(() -> files.get("documents/unused"))).asString(UTF_8).isEqualTo("later");
+    }
+
+    @Test
     void aSweepWithOldKeysAndOneWithNewKeysLoseNothingTogether() {
         oneFileLosesItsRow();
         before.put("deleteBatchAsync", () -> {
