@@ -9,7 +9,13 @@ import io.keplerfs.KeplerNode;
 import io.keplerfs.KeplerOptions;
 import io.keplerfs.admin.NodeAdmin;
 import io.keplerfs.admin.Salvage;
+import io.keplerfs.backend.disk.DiskStore;
+import io.keplerfs.backend.disk.directory.DiskOptions;
+import io.keplerfs.backend.disk.directory.NodeFile;
+import io.keplerfs.base.wire.WireWriter;
+import io.keplerfs.cluster.register.value.HybridClock;
 import io.keplerfs.cluster.repair.context.RetentionTimes;
+import io.keplerfs.spi.RegisterRow;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.RandomAccessFile;
@@ -22,11 +28,14 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.UUID;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Damages meta.db in many places and tests that all readable files are still found. */
 @Tag("long")
@@ -126,12 +135,61 @@ class DamagedSalvageTest {
                     .contains("only other nodes had", "had 4 nodes");
         }
         try (Salvage two = Salvage.open(nodes.subList(0, 2))) {
-            assertThat(two.summary().unreadable()).isEmpty();
-            assertThat(two.summary().sources().get(0).notes()).anyMatch(note -> note.contains("have missed"));
+            assertThat(two.summary().unreadable()).singleElement().asString().contains("have missed");
         }
         try (Salvage three = Salvage.open(nodes.subList(0, 3))) {
             assertThat(three.summary().unreadable()).isEmpty();
-            assertThat(three.summary().sources().get(0).notes()).noneMatch(note -> note.contains("have missed"));
+        }
+
+        Path backup = home.resolve("a.db");
+        try (DiskStore store = open(nodes.get(0), NodeFile.read(nodes.get(0)).label())) {
+            store.backup(backup).join();
+        }
+        try (Salvage ofOneNode = Salvage.open(List.of(nodes.get(0), backup, copyOf(nodes.get(0), "twin")))) {
+            assertThat(ofOneNode.summary().unreadable())
+                    .singleElement()
+                    .asString()
+                    .contains("only other nodes had");
+        }
+    }
+
+    private static DiskStore open(Path directory, String label) throws IOException {
+        return DiskStore.open(
+                new DiskOptions(directory, label, false, Thread::new, 1, UUID::randomUUID, System::currentTimeMillis));
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {5, 8})
+    void aBackupFromBeforeTheOldestTombstoneBringsNoDeletedFileBack(int days) throws IOException {
+        try (DiskStore store = open(whole, "solo")) {
+            store.write(tables -> {
+                        long later = System.currentTimeMillis()
+                                + Duration.ofDays(days).toMillis();
+                        tables.putSetting(
+                                "clock",
+                                new WireWriter().int64(HybridClock.stamp(later)).toBytes());
+                        tables.registersAfter(null, 10 * FILES).stream()
+                                .map(RegisterRow::key)
+                                .filter(key -> key.key().equals("file-0"))
+                                .forEach(tables::removeRegister);
+                        return true;
+                    })
+                    .join();
+        }
+
+        try (Salvage salvage = Salvage.open(List.of(home.resolve("backup.db"), whole))) {
+            if (days == 5) {
+                assertThat(salvage.summary().unreadable())
+                        .as("no tombstone is removed so soon")
+                        .isEmpty();
+            } else {
+                assertThat(salvage.summary().unreadable())
+                        .singleElement()
+                        .asString()
+                        .contains("1 files", "backup.db");
+                expected.remove("file-0");
+            }
+            assertThat(read(salvage)).isEqualTo(expected);
         }
     }
 

@@ -46,6 +46,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 @Tag("long")
 class SetAsideSalvageTest {
     private static final byte[] LARGE = DiskCluster.content(1, 3);
+    private static final String UNKNOWN_TO_OWNERS = "aside unknown to owners";
 
     @TempDir
     private Path home;
@@ -76,8 +77,33 @@ class SetAsideSalvageTest {
                     .map(RegisterRow::key)
                     .filter(key -> !key.bucket().equals(OwnerLookup.VIEW_BUCKET))
                     .forEach(tables::setAsideRegister);
+            tables.putSetting(UNKNOWN_TO_OWNERS, new byte[] {1});
             return true;
         });
+    }
+
+    /** The node counts as one that has returned to a cluster which was never forced, and which has forgotten its deletes since. */
+    private void coverAll() throws IOException {
+        onDisk(tables -> {
+            tables.putSetting(UNKNOWN_TO_OWNERS, new byte[0]);
+            return true;
+        });
+    }
+
+    @Test
+    void aFileThatTheClusterHasHadDoesNotComeBackExceptInADrill() throws IOException {
+        coverAll();
+
+        try (KeplerNode node = start()) {
+            Bucket files = node.cluster().createBucket("files");
+            assertThat(restore(node, "small")).containsExactly("OTHER_VERSION_PRESENT");
+            assertThat(files.list("")).isEmpty();
+        }
+        try (Salvage salvage = Salvage.openSetAside(List.of(directory()))) {
+            List<Salvage.Outcome> outcomes = new ArrayList<>();
+            salvage.restoreAsDrill(home.resolve("drill"), result -> outcomes.add(result.outcome()));
+            assertThat(outcomes).containsExactly(Salvage.Outcome.RESTORED, Salvage.Outcome.RESTORED);
+        }
     }
 
     private <T> T onDisk(Function<Store.Transaction, T> change) throws IOException {
@@ -314,6 +340,7 @@ class SetAsideSalvageTest {
                 Manifest.standIn(id, new WriteTime(millis, millis, false)).toBytes();
         RegisterValue value = new RegisterValue(id, good.accepted().time() + 1, List.of(), 0, false, standIn);
         goBackTo(new RegisterRow(good.key(), good.promised(), good.accepted(), value.encode(), good.memory()));
+        coverAll();
 
         try (KeplerNode node = start()) {
             assertThat(restore(node, "lost")).containsExactly("RESTORED");

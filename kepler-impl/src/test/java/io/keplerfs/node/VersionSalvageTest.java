@@ -204,6 +204,7 @@ class VersionSalvageTest {
                 KeplerNode fresh = start("fresh")) {
             salvage.restoreInto(fresh.cluster(), result -> {});
             assertThat(fresh.cluster().bucket("photos").get("a")).isEqualTo(content);
+            assertThat(salvage.summary().unreadable()).isEmpty();
         }
     }
 

@@ -119,10 +119,13 @@ final class RecoveryPage implements AutoCloseable {
         // A command without one of these addresses would call the default port, which is none of the test.
         assertThat(line)
                 .matches(
-                        "(mkdir|cp|rm|kepler rebuild --(list|drill|from-peers)) .*|kepler .* http://127.0.0.1:300[19]\\b.*");
+                        "(mkdir|cp|rm|for node in a b c; do cp|kepler rebuild --(list|drill|from-peers)) .*|kepler .* http://127.0.0.1:300[1239]\\b.*");
         return shell(
                 home,
-                line.replace("http://127.0.0.1:3001", daemons.a().url()).replace("http://127.0.0.1:3009", drill.url()));
+                line.replace("http://127.0.0.1:3001", daemons.a().url())
+                        .replace("http://127.0.0.1:3002", daemons.b().url())
+                        .replace("http://127.0.0.1:3003", daemons.c().url())
+                        .replace("http://127.0.0.1:3009", drill.url()));
     }
 
     /** Runs one line of the manual in this directory, and returns its output. It must succeed. */

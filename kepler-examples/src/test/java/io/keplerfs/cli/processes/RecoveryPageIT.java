@@ -261,7 +261,13 @@ class RecoveryPageIT {
         for (Daemon daemon : daemons.all()) {
             daemon.terminate();
         }
+        Path secondDisk = Files.createDirectory(home.resolve("second-disk"));
+        for (Daemon daemon : daemons.all()) {
+            Path chunks = daemon.dataDirectory().resolve("chunks");
+            Files.createSymbolicLink(chunks, Files.move(chunks, secondDisk.resolve(daemon.label())));
+        }
         page.run("Copy the directories");
+        MoreFiles.deleteRecursively(secondDisk, RecursiveDeleteOption.ALLOW_INSECURE);
         return backedUp;
     }
 

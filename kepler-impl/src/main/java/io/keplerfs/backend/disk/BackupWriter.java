@@ -14,7 +14,10 @@ import io.keplerfs.backend.disk.tables.Schema;
 import io.keplerfs.backend.disk.tables.SettingTable;
 import io.keplerfs.backend.disk.tables.SqlConnection;
 import io.keplerfs.base.async.OutOfMemory;
+import io.keplerfs.base.wire.WireReader;
+import io.keplerfs.base.wire.WireWriter;
 import io.keplerfs.spi.Store;
+import io.keplerfs.values.NodeId;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.channels.FileChannel;
@@ -24,8 +27,10 @@ import java.nio.file.StandardOpenOption;
 import java.sql.SQLException;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -38,6 +43,9 @@ final class BackupWriter {
     private static final Logger log = LoggerFactory.getLogger(BackupWriter.class);
 
     private static final String UNFINISHED = ".unfinished";
+
+    /** The name of a setting with the id of the node that has made a backup. */
+    private static final String NODE = "backup of";
 
     private final DataDirectory directory;
     private final MetadataDatabase metadata;
@@ -180,6 +188,8 @@ final class BackupWriter {
             sql.run("BEGIN");
             sql.stopWhen(steps -> closed);
             new SettingTable(sql).put(MetadataDatabase.BACKUP, new byte[] {1});
+            new SettingTable(sql)
+                    .put(NODE, new WireWriter().node(directory.nodeId()).toBytes());
             // The directory has the mark of a level before any of its formats, so it is asked after the copy.
             Schema.markBackup(sql, directory.formatLevel());
             int damaged = addValues(sql);
@@ -188,6 +198,10 @@ final class BackupWriter {
             long chunks = sql.number("SELECT count(*) FROM chunks");
             return new Copy(new MetadataBackup(file, Files.size(unfinished), registers, chunks), damaged);
         }
+    }
+
+    static Optional<NodeId> nodeIn(Function<String, Optional<byte[]>> settings) {
+        return settings.apply(NODE).map(bytes -> new WireReader(bytes).node());
     }
 
     /** Returns the number of damaged values. The scan may change its current row, because the id stays. */

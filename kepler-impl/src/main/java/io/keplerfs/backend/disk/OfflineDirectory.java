@@ -15,6 +15,7 @@ import io.keplerfs.spi.MissingChunkException;
 import io.keplerfs.spi.RegisterKey;
 import io.keplerfs.text.FileKinds;
 import io.keplerfs.values.ChunkId;
+import io.keplerfs.values.NodeId;
 import io.keplerfs.values.VersionId;
 import java.io.Closeable;
 import java.io.IOException;
@@ -28,7 +29,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
-import java.util.function.BiConsumer;
+import java.util.function.Function;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -70,6 +71,12 @@ public final class OfflineDirectory implements Closeable {
      * @param fastWrite id of a fast write that was acknowledged and not delivered, null for the accepted value of the register
      */
     public record ValueId(RegisterKey key, @Nullable VersionId fastWrite) {}
+
+    /** Gets the registers that are set aside. */
+    public interface AsideVisitor {
+        /** @param mark see {@link io.keplerfs.spi.Store.Transaction#markSetAside} */
+        void visit(RegisterKey key, Place place, byte[] mark);
+    }
 
     private OfflineDirectory(Path source, boolean hasOnlyChunks, @Nullable DirectoryLock lock) throws IOException {
         this.source = source;
@@ -139,6 +146,11 @@ public final class OfflineDirectory implements Closeable {
         return FileKinds.isFile(source);
     }
 
+    /** Whether this is the folder in which a {@link DirectoryReset} has left the old metadata. */
+    public boolean hasOnlyMetadata() {
+        return String.valueOf(source.toAbsolutePath().normalize().getFileName()).startsWith(DirectoryReset.LOST);
+    }
+
     /** Whether this is a copy of chunks, without any metadata. */
     public boolean hasOnlyChunks() {
         return hasOnlyChunks;
@@ -159,6 +171,26 @@ public final class OfflineDirectory implements Closeable {
 
     public Path source() {
         return source;
+    }
+
+    /** Reads something from the settings of the store. Empty if they are missing or damaged. */
+    public <T> Optional<T> fromSettings(Function<Function<String, Optional<byte[]>>, T> reader) {
+        try {
+            return Optional.ofNullable(database).map(readable -> reader.apply(readable::setting));
+        } catch (MetadataException | MalformedMessageException damaged) {
+            return Optional.empty();
+        }
+    }
+
+    /** The node whose data this is. Empty if the source does not tell, as a backup of 0.1.0-M8. */
+    public Optional<NodeId> nodeId() {
+        try {
+            return isBackup()
+                    ? fromSettings(BackupWriter::nodeIn).flatMap(node -> node)
+                    : Optional.of(NodeFile.read(source).nodeId());
+        } catch (IOException lost) {
+            return Optional.empty();
+        }
     }
 
     /** Messages for the operator about missing and damaged parts. Complete after {@link #contents}. */
@@ -227,11 +259,11 @@ public final class OfflineDirectory implements Closeable {
      *
      * @return why some may be missing
      */
-    public Optional<String> visitSetAside(BiConsumer<RegisterKey, Place> visitor) {
+    public Optional<String> visitSetAside(AsideVisitor visitor) {
         if (database == null) {
             return hasOnlyChunks ? Optional.empty() : Optional.of("its meta.db cannot be read");
         }
-        return database.visitSetAside((key, ballot) -> visitor.accept(key, new Place(ballot, null, 0)));
+        return database.visitSetAside(visitor);
     }
 
     /** The encoded value of a register that {@link #visitSetAside} has found. */

@@ -105,11 +105,15 @@ final class ReadOnlyDatabase implements Closeable {
      *
      * @return why some may be missing
      */
-    Optional<String> visitSetAside(BiConsumer<RegisterKey, Ballot> visitor) {
-        String query = "SELECT " + KEY + ", accepted_time, accepted_node FROM files_aside WHERE length(value) > 0";
+    Optional<String> visitSetAside(OfflineDirectory.AsideVisitor visitor) {
+        String query =
+                "SELECT " + KEY + ", accepted_time, accepted_node, memory FROM files_aside WHERE length(value) > 0";
         try {
             return hasSetAside()
-                    ? scan(query, row -> visitor.accept(row.register(1), row.ballot(4)))
+                    ? scan(
+                            query,
+                            row -> visitor.visit(
+                                    row.register(1), new OfflineDirectory.Place(row.ballot(4), null, 0), row.bytes(6)))
                     : Optional.empty();
         } catch (MetadataException damaged) {
             return Optional.of(file + " is damaged: " + damaged.getMessage());
@@ -140,6 +144,10 @@ final class ReadOnlyDatabase implements Closeable {
     /** Checks every page for damage. */
     boolean isWhole() {
         return sql.text("PRAGMA quick_check(1)").equals("ok");
+    }
+
+    Optional<byte[]> setting(String name) {
+        return new SettingTable(sql).find(name);
     }
 
     /** A setting of one long, 0 if there is none. */

@@ -23,7 +23,7 @@ import org.slf4j.LoggerFactory;
  * that were away. Confined to the loop, except where a method says otherwise.
  */
 public final class FormerClusters {
-    private static final String SETTING = "former clusters";
+    static final String SETTING = "former clusters";
     private static final Duration RETRY = Duration.ofSeconds(1);
     /** The nodes of a cluster agree on its time within seconds. */
     private static final Duration CLOCKS_AGREE = Duration.ofMinutes(1);

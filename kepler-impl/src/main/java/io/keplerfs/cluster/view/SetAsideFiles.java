@@ -10,6 +10,7 @@ import io.keplerfs.base.async.Times;
 import io.keplerfs.base.wire.AsideKeys;
 import io.keplerfs.base.wire.BucketNames;
 import io.keplerfs.base.wire.MalformedMessageException;
+import io.keplerfs.base.wire.WireReader;
 import io.keplerfs.base.wire.WireWriter;
 import io.keplerfs.cluster.register.OwnerLookup;
 import io.keplerfs.cluster.register.Registers;
@@ -29,6 +30,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
+import java.util.function.Function;
+import java.util.function.Predicate;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -154,17 +157,32 @@ public final class SetAsideFiles {
         return tables.setAsideAfter(null, 1).isEmpty();
     }
 
-    /** In a cluster that was never forced or merged, the owners have had every acknowledged write that a node has set aside. */
     private boolean allAreCovered(Store.Snapshot tables) {
-        Ownership now = views.ownership().orElse(null);
-        if (now == null
-                || tables.setting(UNKNOWN_TO_OWNERS)
-                        .filter(flag -> flag.length > 0)
-                        .isPresent()) {
+        return views.ownership()
+                .filter(now -> coversAll(now, views.former().latest().isPresent(), tables::setting))
+                .isPresent();
+    }
+
+    /** Tells by the mark of a row whether it is covered, for a store that no node runs. */
+    public static Predicate<byte[]> coverageIn(Function<String, Optional<byte[]>> settings) {
+        Function<String, Optional<byte[]>> filled = settings.andThen(found -> found.filter(bytes -> bytes.length > 0));
+        Ownership last = filled.apply(StoredOwnership.OWNERSHIP)
+                .map(bytes -> Ownership.read(new WireReader(bytes)))
+                .orElse(null);
+        if (last == null) {
+            return mark -> false;
+        }
+        boolean areAll = coversAll(last, filled.apply(FormerClusters.SETTING).isPresent(), settings);
+        return mark -> areAll || Arrays.equals(mark, historyOf(last));
+    }
+
+    /** In a cluster that was never forced or merged, the owners have had every acknowledged write that a node has set aside. */
+    private static boolean coversAll(Ownership now, boolean hasMerged, Function<String, Optional<byte[]>> settings) {
+        if (settings.apply(UNKNOWN_TO_OWNERS).filter(flag -> flag.length > 0).isPresent()) {
             return false;
         }
-        return (now.lineage() == 0 && views.former().latest().isEmpty())
-                || Arrays.equals(historyOf(now), tables.setting(COVERED_IN).orElse(null));
+        return (now.lineage() == 0 && !hasMerged)
+                || Arrays.equals(historyOf(now), settings.apply(COVERED_IN).orElse(null));
     }
 
     /** Names the cluster and its last forced view. */

@@ -46,7 +46,7 @@ final class StoredOwnership {
     /** The stage of a node that answers no request, because it knows no view or is between two stages. */
     private static final long NO_STAGE = 0;
 
-    private static final String OWNERSHIP = "ownership";
+    static final String OWNERSHIP = "ownership";
     private static final String CLUSTER = "cluster";
     private static final String MEMBER_SINCE = "member since";
     private static final String LOWEST_STAGE = "lowest stage";

@@ -43,6 +43,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
 import java.util.function.UnaryOperator;
 
 /**
@@ -54,6 +55,7 @@ import java.util.function.UnaryOperator;
  * @param hasSettings false if the record of the bucket is lost, so that the settings are a guess
  * @param appliesSettings whether a bucket that exists gets these settings too
  * @param replacement says when a version is written although another one is the newest
+ * @param hasHad whether the cluster has had a file, so that only a loss to damage is a reason to write it
  * @param losses told of settings that cannot be restored
  */
 record BucketRestore(
@@ -64,6 +66,7 @@ record BucketRestore(
         boolean appliesSettings,
         boolean isDrill,
         Replacement replacement,
+        Predicate<FileInfo> hasHad,
         InstantSource clock,
         Consumer<Result> listener,
         Consumer<String> losses) {
@@ -222,6 +225,12 @@ record BucketRestore(
                     throw lost;
                 }
                 isLost = true;
+            }
+            if (!isLost && hasHad.test(file)) {
+                return new Result(
+                        file,
+                        Outcome.OTHER_VERSION_PRESENT,
+                        "the cluster has had it, and has deleted or replaced it since");
             }
             if (follows
                     || isLost

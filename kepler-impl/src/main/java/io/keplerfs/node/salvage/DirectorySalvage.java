@@ -24,6 +24,7 @@ import io.keplerfs.spi.RegisterKey;
 import io.keplerfs.spi.Transport;
 import io.keplerfs.text.FileKinds;
 import io.keplerfs.values.ChunkId;
+import io.keplerfs.values.NodeId;
 import io.keplerfs.values.VersionId;
 import java.io.IOException;
 import java.io.InputStream;
@@ -32,6 +33,7 @@ import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.time.InstantSource;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -42,7 +44,9 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.atomic.LongAccumulator;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -81,6 +85,8 @@ final class DirectorySalvage implements Salvage {
 
     /** Whether it restores what the sources have set aside, in place of what they serve. */
     private final boolean readsSetAside;
+
+    private final SetAsideCopies aside = new SetAsideCopies();
 
     private DirectorySalvage(boolean readsSetAside) {
         this.readsSetAside = readsSetAside;
@@ -121,20 +127,27 @@ final class DirectorySalvage implements Salvage {
     private void readAll() throws IOException {
         Map<ValueId, RegisterCopies> fastWrites = new HashMap<>();
         Map<OfflineDirectory, Integer> registers = new HashMap<>();
+        SourceAges ages = new SourceAges();
         for (OfflineDirectory source : sources) {
+            LongAccumulator latest = new LongAccumulator(Math::max, 0);
             source.contents().forEach((id, places) -> {
                 boolean isRegister = id.fastWrite() == null;
                 RegisterCopies copies =
                         isRegister ? copies(newest, id.key(), id.key()) : copies(fastWrites, id, id.key());
                 copies.add(source, places, place -> source.value(id, place));
                 registers.merge(source, isRegister ? 1 : 0, Integer::sum);
+                latest.accumulate(places.get(0).ballot().time());
             });
+            ages.add(source, latest.get());
         }
         if (readsSetAside) {
             fastWrites.clear();
             chooseSetAside(registers);
         } else {
-            noteMissingNodes();
+            List<OfflineDirectory> outdated =
+                    sources.stream().filter(ages::isOutdated).toList();
+            dropFilesOnlyOf(outdated, List.of(newest.values(), fastWrites.values()));
+            noteMissingNodes(outdated);
             sources.forEach(DirectorySalvage::noteSetAside);
         }
         SalvagedSpaces spaces = new SalvagedSpaces(newest);
@@ -152,7 +165,6 @@ final class DirectorySalvage implements Salvage {
 
     /** @param registers gets the number of registers that each source has set aside */
     private void chooseSetAside(Map<OfflineDirectory, Integer> registers) {
-        SetAsideCopies aside = new SetAsideCopies();
         sources.forEach(source -> registers.put(source, aside.add(source, unreadable::add)));
         Map<RegisterKey, RegisterCopies> chosen = aside.chooseAgainst(newest);
         newest.clear();
@@ -161,7 +173,7 @@ final class DirectorySalvage implements Salvage {
 
     private static void noteSetAside(OfflineDirectory source) {
         AtomicLong count = new AtomicLong();
-        source.visitSetAside((key, place) -> count.addAndGet(SalvagedVersionReader.isFile(key) ? 1 : 0));
+        source.visitSetAside((key, place, mark) -> count.addAndGet(SalvagedVersionReader.isFile(key) ? 1 : 0));
         if (count.get() > 0) {
             source.note(
                     count
@@ -169,25 +181,45 @@ final class DirectorySalvage implements Salvage {
         }
     }
 
-    private void noteMissingNodes() {
-        List<OfflineDirectory> withMetadata =
-                sources.stream().filter(source -> !source.hasOnlyChunks()).toList();
-        SourceCoverage.of(newest, withMetadata.size()).ifPresent(coverage -> {
+    /** The other sources may have forgotten the deletes of these files. */
+    private void dropFilesOnlyOf(List<OfflineDirectory> outdated, List<Collection<RegisterCopies>> found) {
+        Predicate<RegisterCopies> isInDoubt =
+                copies -> SalvagedVersionReader.isFile(copies.key()) && copies.areAllIn(outdated);
+        long live = found.stream()
+                .flatMap(Collection::stream)
+                .filter(isInDoubt)
+                .filter(copies -> copies.isLive().orElse(true))
+                .count();
+        found.forEach(some -> some.removeIf(isInDoubt));
+        if (live > 0) {
+            unreadable.add(live + " files that are only in "
+                    + outdated.stream().map(OfflineDirectory::source).toList()
+                    + ", over " + SourceAges.OUTDATED_AFTER.toDays()
+                    + " days before the other sources. They may have been"
+                    + " deleted since. To restore them all the same, repeat the command without the newer metadata");
+        }
+    }
+
+    private void noteMissingNodes(List<OfflineDirectory> outdated) {
+        List<Optional<NodeId>> nodes = sources.stream()
+                .filter(source -> !source.hasOnlyChunks() && !outdated.contains(source))
+                .map(OfflineDirectory::nodeId)
+                .toList();
+        SourceCoverage.of(newest, nodes).ifPresent(coverage -> {
             if (coverage.mayLackFiles()) {
                 unreadable.add(
                         "the files that only other nodes had: " + coverage.describe() + ". Name more directories");
             } else if (coverage.mayLackWrites()) {
-                withMetadata
-                        .get(0)
-                        .note(coverage.describe() + ". Writes that these nodes have missed are not restored");
+                unreadable.add("the puts and deletes that these nodes have missed: " + coverage.describe()
+                        + ". Name more directories");
             }
         });
     }
 
     /** Other sources need not cover a gap. It may have held a fast write, or a write of which they have no copy. */
     private void noteGaps() {
-        // Chunks without a backup are what is left of a data directory.
-        boolean hasBackup = sources.stream().anyMatch(OfflineDirectory::isBackup);
+        // Chunks without a backup or the folder of a reset are what is left of a data directory.
+        boolean hasBackup = sources.stream().anyMatch(source -> source.isBackup() || source.hasOnlyMetadata());
         List<Path> gaps = sources.stream()
                 .filter(source -> source.hasOnlyChunks() ? !hasBackup : source.hasGaps())
                 .map(OfflineDirectory::source)
@@ -447,6 +479,7 @@ final class DirectorySalvage implements Salvage {
                             appliesSettings,
                             isDrill,
                             readsSetAside ? Replacement.ifLossless(this::wasBuiltOn) : Replacement.NEVER,
+                            file -> readsSetAside && !isDrill && aside.isCovered(file),
                             InstantSource.system(),
                             listener,
                             unreadable::add)

@@ -61,6 +61,10 @@ final class RegisterCopies {
         }
     }
 
+    boolean areAllIn(List<OfflineDirectory> sources) {
+        return copies.stream().allMatch(copy -> sources.contains(copy.source));
+    }
+
     /** Adds other copies after these, so that they are used only if none of these can be read. */
     RegisterCopies before(@Nullable RegisterCopies others) {
         if (others != null) {

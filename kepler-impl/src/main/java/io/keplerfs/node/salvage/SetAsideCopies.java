@@ -1,10 +1,12 @@
 package io.keplerfs.node.salvage;
 
 import com.google.common.collect.Lists;
+import io.keplerfs.FileInfo;
 import io.keplerfs.backend.disk.OfflineDirectory;
 import io.keplerfs.base.wire.AsideKeys;
 import io.keplerfs.base.wire.BucketNames;
 import io.keplerfs.cluster.register.value.RegisterValue;
+import io.keplerfs.cluster.view.SetAsideFiles;
 import io.keplerfs.files.lookup.SalvagedVersionReader;
 import io.keplerfs.spi.RegisterKey;
 import java.util.ArrayList;
@@ -17,6 +19,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -28,6 +31,9 @@ import org.jspecify.annotations.Nullable;
 final class SetAsideCopies {
     private final Map<RegisterKey, RegisterCopies> aside = new TreeMap<>();
 
+    /** By the name of their bucket and without their shard, the registers with a row that is not {@linkplain SetAsideFiles covered}. */
+    private final Set<RegisterKey> uncovered = new HashSet<>();
+
     /**
      * Returns the number of registers that the source has set aside.
      *
@@ -35,13 +41,24 @@ final class SetAsideCopies {
      */
     int add(OfflineDirectory source, Consumer<String> losses) {
         AtomicInteger count = new AtomicInteger();
-        source.visitSetAside((key, place) -> {
+        Predicate<byte[]> isCovered =
+                source.fromSettings(SetAsideFiles::coverageIn).orElse(mark -> false);
+        source.visitSetAside((key, place, mark) -> {
+                    if (!isCovered.test(mark)) {
+                        RegisterKey file = AsideKeys.registerOf(key);
+                        uncovered.add(new RegisterKey(BucketNames.bucketOf(file.bucket()), 0, file.key()));
+                    }
                     aside.computeIfAbsent(key, row -> new RegisterCopies(AsideKeys.registerOf(row)))
                             .add(source, List.of(place), same -> source.setAsideValue(key));
                     count.incrementAndGet();
                 })
                 .ifPresent(why -> losses.accept("files that " + source.source() + " may have set aside: " + why));
         return count.get();
+    }
+
+    /** Whether the cluster has had all that is set aside of this file. It can then lack that only by damage, or on purpose. */
+    boolean isCovered(FileInfo file) {
+        return !uncovered.contains(new RegisterKey(file.bucket(), 0, file.key()));
     }
 
     /** Returns the files that were set aside, with the records of their buckets. */

@@ -4,7 +4,9 @@ import io.keplerfs.cluster.register.OwnerLookup;
 import io.keplerfs.cluster.ring.Ring;
 import io.keplerfs.cluster.view.View;
 import io.keplerfs.spi.RegisterKey;
+import io.keplerfs.values.NodeId;
 import java.util.Comparator;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
@@ -14,11 +16,12 @@ import java.util.Optional;
  *
  * @param owners nodes that owned data
  * @param copies owners of each file
- * @param sources directories and backups with metadata
+ * @param sources the most owners whose metadata the sources can have
  */
 record SourceCoverage(int owners, int copies, int sources) {
     /** Empty if the sources have voted on no view, like those of a cluster that never had a second node. */
-    static Optional<SourceCoverage> of(Map<RegisterKey, RegisterCopies> registers, int sources) {
+    static Optional<SourceCoverage> of(
+            Map<RegisterKey, RegisterCopies> registers, List<Optional<NodeId>> nodesOfSources) {
         return registers.values().stream()
                 .filter(copies -> copies.key().bucket().equals(OwnerLookup.VIEW_BUCKET))
                 .flatMap(copies -> copies.view().stream())
@@ -26,7 +29,15 @@ record SourceCoverage(int owners, int copies, int sources) {
                 .map(view -> new SourceCoverage(
                         view.owners().size(),
                         Math.min(view.replication(), view.owners().size()),
-                        sources));
+                        ownersAmong(nodesOfSources, view)));
+    }
+
+    /** A source that does not name its node may be of any. */
+    private static int ownersAmong(List<Optional<NodeId>> nodes, View view) {
+        return (int) (nodes.stream().filter(Optional::isEmpty).count()
+                + view.owners().stream()
+                        .filter(owner -> nodes.contains(Optional.of(owner)))
+                        .count());
     }
 
     /** Whether all owners of a file can be among the missing nodes. */

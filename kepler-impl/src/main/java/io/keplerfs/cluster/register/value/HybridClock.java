@@ -11,6 +11,7 @@ import io.keplerfs.values.NodeId;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -84,6 +85,11 @@ public final class HybridClock {
         if (tables.setting(SETTING).isEmpty()) {
             tables.putSetting(SETTING, setting(stamp(loop.time().millis()), loop));
         }
+    }
+
+    /** The ballot time that a store has reached. Empty if its node was never in a cluster. */
+    public static Optional<Long> storedTime(Function<String, Optional<byte[]>> settings) {
+        return settings.apply(SETTING).map(bytes -> new WireReader(bytes).int64());
     }
 
     private static byte[] setting(long mark, Loop loop) {
