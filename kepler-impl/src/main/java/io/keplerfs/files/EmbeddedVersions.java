@@ -29,6 +29,7 @@ import io.keplerfs.files.commit.FileChange;
 import io.keplerfs.files.commit.FileRules;
 import io.keplerfs.files.context.AsyncCalls;
 import io.keplerfs.files.context.CallContext;
+import io.keplerfs.files.context.RegisterReader;
 import io.keplerfs.files.context.WriteCondition;
 import io.keplerfs.files.format.BucketRecord;
 import io.keplerfs.files.format.History;
@@ -159,6 +160,7 @@ record EmbeddedVersions(String bucket, FileServices services, AsyncCalls calls)
             }
             return requireWithDate(call.left()).thenCompose(record -> {
                 RegisterKey register = record.registerOf(bucket, key);
+                boolean mayArriveLater = services.versions.views().former().isHandingOver();
                 var removal = new FileChange.Removal(version, WriteCondition.of(options), options.overridesHold());
                 return services.files
                         .trashEntries()
@@ -169,7 +171,10 @@ record EmbeddedVersions(String bucket, FileServices services, AsyncCalls calls)
                                         register,
                                         Terms.of(options, call, call.left()),
                                         call,
-                                        terms -> services.edits.remove(register, write, removal, terms))));
+                                        terms -> services.edits.remove(register, write, removal, terms))))
+                        .thenCompose(removed -> removed.isEmpty() && mayArriveLater
+                                ? CompletableFuture.failedFuture(RegisterReader.arriving())
+                                : CompletableFuture.completedFuture(removed));
             });
         });
     }

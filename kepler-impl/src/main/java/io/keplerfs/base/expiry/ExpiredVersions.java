@@ -53,7 +53,7 @@ public final class ExpiredVersions {
                 nowOfNewest = present;
                 noncurrent = 0;
             } else {
-                judgeNoncurrent(version).ifPresent(expired::add);
+                judgeNoncurrent(version, Optional.ofNullable(written)).ifPresent(expired::add);
             }
             successor = version.file();
             nowOfSuccessor = present;
@@ -64,13 +64,17 @@ public final class ExpiredVersions {
         return expired;
     }
 
-    private Optional<Expired> judgeNoncurrent(FileVersion version) {
+    /** A merge can put a version behind a successor that has been here for longer. */
+    private Optional<Expired> judgeNoncurrent(FileVersion version, Optional<Long> writtenMillis) {
         FileInfo file = version.file();
         if (newest == null || successor == null || !newest.file().key().equals(file.key())) {
             return Optional.empty();
         }
         Instant replacedAt = Times.max(successor.modifiedAt(), file.modifiedAt());
-        return lifecycle.hasNoncurrentExpired(file, replacedAt, noncurrent++, nowOfSuccessor)
+        Instant present = writtenMillis
+                .map(written -> Times.min(nowOfSuccessor, now.since(replacedAt, written)))
+                .orElse(nowOfSuccessor);
+        return lifecycle.hasNoncurrentExpired(file, replacedAt, noncurrent++, present)
                 ? Optional.of(new Expired(version, newest.file()))
                 : Optional.empty();
     }

@@ -406,9 +406,8 @@ public final class FileRules {
         long other = Manifest.tokenOf(current).orElse(0);
         // An owner that has missed writes can hand over a version that the tombstone of its own cluster no longer
         // names.
-        boolean isOfSameMerge = !current.isNone()
-                && Manifest.writtenOf(current).isTakenOver()
-                && current.writtenMillis() >= mergedMillis;
+        boolean isOfSameMerge =
+                !current.isNone() && Manifest.writtenOf(current).isOfMerge() && current.writtenMillis() >= mergedMillis;
         boolean isUnrelatedDelete = current.absent()
                 && !isOfSameMerge
                 && !current.isNone()

@@ -44,7 +44,7 @@ import java.util.function.Supplier;
  * Adds the versions of one pending write to a key that keeps versions. They come from a former cluster, or from a fast write that was
  * taken before versioning began. Nothing is replaced, and a version becomes a conflict only in a {@link RemovalDoubt}.
  *
- * <p>The newest of them becomes the current version if it was written later than that one. Each side keeps its own order. A few
+ * <p>The newest of them becomes the current version if it wins against that one, by the rules for a file without versions. Each side keeps its own order. A few
  * versions are added in each commit, and those that the key has already are left out. So several nodes can merge the same history, and
  * a merge that has failed can begin again. It runs once, and each step waits for the one before.
  *
@@ -351,17 +351,33 @@ final class HistoryMerge {
             return merged;
         }
 
-        private static int placeOf(StoredVersion version, Optional<VersionId> before, History history) {
+        private int placeOf(StoredVersion version, Optional<VersionId> before, History history) {
             int end = history.items().size();
             if (before.isPresent()) {
                 return placeBehind(before.get(), history);
             }
-            WriteTime time = version.manifest().written();
-            return history.newest()
-                            .filter(own -> own.manifest().written().compareWith(time) > 0)
-                            .isPresent()
-                    ? end
-                    : 0;
+            return history.newest().filter(own -> wins(own, version)).isPresent() ? end : 0;
+        }
+
+        /** In a merge, the higher fencing token wins, and a delete from before it does not count for a file of the other cluster. */
+        private boolean wins(StoredVersion own, StoredVersion arriving) {
+            WriteTime time = own.manifest().written();
+            boolean isLater = time.compareWith(arriving.manifest().written()) > 0;
+            if (doubt.mergedMillis().isEmpty()) {
+                return isLater;
+            }
+            int byToken = Long.compare(
+                    own.manifest().fencingToken().orElse(0),
+                    arriving.manifest().fencingToken().orElse(0));
+            if (byToken != 0) {
+                return byToken > 0;
+            } else if (own.isMarker() == arriving.isMarker()
+                    || time.isOfMerge()
+                    || doubt.written().descendsFrom(own.id())) {
+                return isLater;
+            }
+            return arriving.isMarker()
+                    || (isLater && time.clusterMillis() >= doubt.mergedMillis().getAsLong());
         }
     }
 }

@@ -50,6 +50,11 @@ public record WriteTime(long dateMillis, long clusterMillis, boolean fast) {
         return clusterMillis == 0;
     }
 
+    /** Whether a merge has brought this write. A restored one is taken over too. */
+    public boolean isOfMerge() {
+        return isTakenOver() && fast;
+    }
+
     /** Above 0 if this write is later. Dates decide if one of them was taken over from another cluster. */
     public int compareWith(WriteTime other) {
         return clusterMillis != 0 && other.clusterMillis != 0

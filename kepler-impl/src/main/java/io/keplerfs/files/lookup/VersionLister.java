@@ -21,6 +21,7 @@ import io.keplerfs.files.format.HistoryPage;
 import io.keplerfs.files.format.Ordinals;
 import io.keplerfs.files.format.OwnKeys;
 import io.keplerfs.files.format.StoredVersion;
+import io.keplerfs.files.format.WriteTime;
 import io.keplerfs.spi.Fold;
 import io.keplerfs.spi.RegisterKey;
 import io.keplerfs.text.ReservedKeys;
@@ -326,7 +327,8 @@ public final class VersionLister {
                     return;
                 }
                 boolean isNewest = version == history.items().get(0);
-                long written = version.manifest().written().clusterMillis();
+                WriteTime time = version.manifest().written();
+                long written = time.isOfMerge() ? current.views().mergedMillis() : time.clusterMillis();
                 add(
                         version.describe(key, isNewest),
                         version.ordinal(),

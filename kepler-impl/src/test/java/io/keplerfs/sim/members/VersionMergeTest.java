@@ -2,16 +2,23 @@ package io.keplerfs.sim.members;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.SoftAssertions.assertSoftly;
 
 import io.keplerfs.BucketSettings;
 import io.keplerfs.BucketSettings.Versioning;
+import io.keplerfs.DeleteOptions;
+import io.keplerfs.ExpiryRule;
+import io.keplerfs.FileInfo;
 import io.keplerfs.FileVersion;
 import io.keplerfs.GetOptions;
 import io.keplerfs.Hold;
 import io.keplerfs.ListOptions;
 import io.keplerfs.Notes;
 import io.keplerfs.PutOptions;
+import io.keplerfs.files.expiry.RuleSource;
 import io.keplerfs.sim.whole.ClustersApart;
+import io.keplerfs.sim.whole.SimExpiry;
+import io.keplerfs.sim.whole.SimThreads;
 import io.keplerfs.sim.whole.WholeNode;
 import io.keplerfs.sim.whole.World;
 import java.time.Duration;
@@ -97,6 +104,84 @@ class VersionMergeTest {
                 .hasSize(1);
         assertThat(texts("hidden")).containsExactly("latest", "marker", "old");
         assertThat(apart.conflicts(large)).isEmpty();
+    }
+
+    private void keepVersions() {
+        List.of(large, small).forEach(node -> change(node, settings -> settings.withVersioning(Versioning.ON)));
+    }
+
+    @Test
+    void aHigherTokenWinsAndAnEarlierDeleteHidesNoFileOfTheOtherCluster() {
+        keepVersions();
+        for (WholeNode winner : List.of(large, small)) {
+            WholeNode loser = winner == large ? small : large;
+            String name = winner == large ? "large" : "small";
+            apart.await(ClustersApart.files(winner)
+                    .putAsync(
+                            "fenced " + name,
+                            "wins".getBytes(UTF_8),
+                            PutOptions.defaults().withFencingToken(9)));
+            put(winner, "deleted " + name, "wins", Notes.NONE);
+            apart.pass(Duration.ofSeconds(1));
+            put(loser, "fenced " + name, "later", Notes.NONE);
+            put(loser, "deleted " + name, "later", Notes.NONE);
+            apart.await(ClustersApart.files(loser).deleteAsync("deleted " + name));
+        }
+
+        apart.meet();
+        apart.awaitOne(apart.nodes);
+
+        assertSoftly(softly -> List.of("large", "small").forEach(name -> {
+            softly.assertThat(texts("fenced " + name)).as(name).containsExactly("wins", "later");
+            softly.assertThat(texts("deleted " + name)).as(name).containsExactly("wins", "marker", "later");
+        }));
+    }
+
+    @Test
+    void aFileThatLosesInTheMergeIsAnOldVersionOnlyFromThenOn() {
+        keepVersions();
+        put(small, "large wins", "loses", Notes.NONE);
+        put(large, "small wins", "loses", Notes.NONE);
+        put(large, "large wins", "wins", Notes.NONE);
+        put(small, "small wins", "older", Notes.NONE);
+        put(small, "small wins", "wins", Notes.NONE);
+        apart.skip(Duration.ofDays(3));
+        change(large, settings -> settings.withExpiry(ExpiryRule.oldVersions("", Duration.ofDays(2))));
+        apart.meet();
+        apart.awaitOne(apart.nodes);
+
+        expire();
+        assertThat(texts("large wins")).containsExactly("wins", "loses");
+        assertThat(texts("small wins")).contains("loses");
+
+        apart.skip(Duration.ofDays(4));
+        expire();
+        assertThat(texts("large wins")).containsExactly("wins");
+        assertThat(texts("small wins")).containsExactly("wins");
+    }
+
+    private void expire() {
+        try (SimThreads threads = new SimThreads()) {
+            apart.await(SimExpiry.round(threads, large, World.BUCKET, new RuleSource.OfBucket()));
+        }
+    }
+
+    @Test
+    void aMovedNodeDoesNotDenyAVersionThatIsStillOnItsWay() {
+        keepVersions();
+        put(large, "a", "earlier", Notes.NONE);
+        FileInfo later = apart.await(ClustersApart.files(small).putAsync("a", new byte[1]));
+        apart.meet();
+        apart.loop.runUntil(
+                () -> small.formerCluster().isPresent()
+                        && small.ownership() != null
+                        && small.ownership().current().has(small.id()),
+                Duration.ofMinutes(10));
+
+        Optional<Throwable> failure = apart.world.failureOf(
+                ClustersApart.files(small).versions().deleteAsync("a", later.version(), DeleteOptions.defaults()));
+
+        assertThat(failure).get().asString().contains("have yet to arrive");
     }
 
     @Test
