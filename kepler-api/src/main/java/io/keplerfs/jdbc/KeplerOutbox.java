@@ -39,13 +39,15 @@ public final class KeplerOutbox implements AutoCloseable {
 
     private final String writer = UUID.randomUUID().toString();
     private final OutboxTable table;
+    private final OutboxTable.Place place;
     private final String mark;
     private final KeplerCluster cluster;
     private final OutboxRelay relay;
 
-    private KeplerOutbox(OutboxTable table, String mark, KeplerCluster cluster) {
+    private KeplerOutbox(OutboxTable table, OutboxTable.Place place, KeplerCluster cluster) {
         this.table = table;
-        this.mark = mark;
+        this.place = place;
+        this.mark = table.mark(place);
         this.cluster = cluster;
         this.relay =
                 new OutboxRelay(table, cluster, writer, new OutboxCleanup(table, mark, cluster, ROLLED_BACK_STAYS));
@@ -70,11 +72,11 @@ public final class KeplerOutbox implements AutoCloseable {
      */
     public static KeplerOutbox start(DataSource database, KeplerCluster cluster) throws SQLException {
         OutboxTable table = new OutboxTable(database);
-        String mark = outsideTransaction(() -> {
+        OutboxTable.Place place = outsideTransaction(() -> {
             table.check();
-            return table.mark();
+            return table.place();
         });
-        KeplerOutbox outbox = new KeplerOutbox(table, mark, Objects.requireNonNull(cluster, "cluster"));
+        KeplerOutbox outbox = new KeplerOutbox(table, place, Objects.requireNonNull(cluster, "cluster"));
         outbox.relay.start();
         return outbox;
     }
@@ -97,7 +99,7 @@ public final class KeplerOutbox implements AutoCloseable {
      * @param options content type, metadata, timeout and progress
      * @throws UncheckedIOException if the stream, the cluster or the database fails, or if the cluster has temporary disks and a backup.
      *     A {@link KeplerException} is its cause
-     * @throws IllegalArgumentException with auto-commit, and for a condition or fencing token, which could refuse the file after the
+     * @throws IllegalArgumentException with auto-commit, for another database, and for a condition or fencing token, which could refuse the file after the
      *     commit
      */
     public void put(Connection transaction, Bucket bucket, String key, InputStream content, PutOptions options) {
@@ -140,6 +142,11 @@ public final class KeplerOutbox implements AutoCloseable {
             throw new IllegalArgumentException(
                     "a put of an outbox cannot have a condition or a fencing token, because it"
                             + " would be checked after the commit. Let the database decide, for example with a unique key");
+        } else if (!table.isAt(place, transaction)) {
+            throw new IllegalArgumentException(
+                    "the connection is not of the database of this outbox, so its file would never appear."
+                            + " Start one outbox for each database. If it is another address of the same one, create the table kepler_outbox_id"
+                            + " as in docs/java/outbox.md");
         }
     }
 

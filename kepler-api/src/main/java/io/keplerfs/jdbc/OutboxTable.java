@@ -19,7 +19,7 @@ import javax.sql.DataSource;
 /**
  * Runs the statements on the table {@code kepler_outbox}. Only its first column differs between databases. Thread-safe.
  *
- * <p>Only threads of the outbox may call the methods other than {@link #insert}. They end transactions, and a data source may give a thread of the
+ * <p>Only threads of the outbox may call the methods that take no transaction. They end transactions, and a data source may give a thread of the
  * application the connection of its open transaction.
  */
 record OutboxTable(DataSource database, TableName name) {
@@ -94,6 +94,39 @@ record OutboxTable(DataSource database, TableName name) {
         }
     }
 
+    /** What tells the database of a connection from others. */
+    record Place(String url, String catalog, Optional<String> id) {}
+
+    /** Call it after {@link #check}. */
+    Place place() throws SQLException {
+        Optional<String> id = ownId();
+        try (Connection connection = database.getConnection()) {
+            return Transactions.commit(
+                    connection,
+                    () -> new Place(
+                            String.valueOf(connection.getMetaData().getURL()),
+                            String.valueOf(connection.getCatalog()),
+                            id));
+        }
+    }
+
+    /**
+     * Whether the relay would see a row that this transaction inserts. Only a connection with another URL needs a query. Copies of one
+     * template have the same id, so on PostgreSQL the name counts too. The other servers reach the table from any of their databases.
+     */
+    boolean isAt(Place own, Connection transaction) throws SQLException {
+        if (own.url().equals(String.valueOf(transaction.getMetaData().getURL()))) {
+            return true;
+        } else if (own.id().isEmpty()
+                || (transaction.getMetaData().getDatabaseProductName().equals("PostgreSQL")
+                        && !own.catalog().equals(transaction.getCatalog()))) {
+            return false;
+        }
+        try (PreparedStatement statement = transaction.prepareStatement(selectId())) {
+            return own.id().equals(idFrom(statement));
+        }
+    }
+
     /** Waits for other open transactions with a row of this file. */
     void insert(Connection transaction, String bucket, String key, String uploadId, String writer) throws SQLException {
         OutboxLock.take(transaction, name.sql(), bucket + "/" + key);
@@ -110,15 +143,12 @@ record OutboxTable(DataSource database, TableName name) {
     /**
      * Stands for this table in the notes of its uploads. It follows the database to another address. A copy of the database under another
      * name has another mark, so it aborts none of them. Without an id, nothing tells two databases apart, so each call gives a new
-     * mark. Call it after {@link #check}.
+     * mark.
      */
-    String mark() throws SQLException {
-        String id = ownId().orElseGet(() -> UUID.randomUUID().toString());
-        try (Connection connection = database.getConnection()) {
-            String place = id + " " + Transactions.commit(connection, () -> String.valueOf(connection.getCatalog()));
-            return UUID.nameUUIDFromBytes((place + " " + name.sql()).getBytes(UTF_8))
-                    .toString();
-        }
+    String mark(Place place) {
+        String id = place.id().orElseGet(() -> UUID.randomUUID().toString());
+        return UUID.nameUUIDFromBytes((id + " " + place.catalog() + " " + name.sql()).getBytes(UTF_8))
+                .toString();
     }
 
     /** Draws the id of this database, unless it has one. Empty if it cannot have one, as with a schema that lacks the table. */
@@ -146,11 +176,17 @@ record OutboxTable(DataSource database, TableName name) {
     }
 
     private Optional<String> storedId() throws SQLException {
-        return run("SELECT mark FROM " + idTable() + " WHERE id = 1", statement -> {
-            try (ResultSet found = statement.executeQuery()) {
-                return found.next() ? Optional.ofNullable(found.getString(1)) : Optional.empty();
-            }
-        });
+        return run(selectId(), OutboxTable::idFrom);
+    }
+
+    private String selectId() {
+        return "SELECT mark FROM " + idTable() + " WHERE id = 1";
+    }
+
+    private static Optional<String> idFrom(PreparedStatement select) throws SQLException {
+        try (ResultSet found = select.executeQuery()) {
+            return found.next() ? Optional.ofNullable(found.getString(1)) : Optional.empty();
+        }
     }
 
     private String idTable() {

@@ -162,10 +162,10 @@ class KeplerOutboxTest {
         commitAndDie("committed", "paid");
 
         cleanUp("another table", ANY_AGE);
-        cleanUp(table.mark(), Duration.ofDays(7));
+        cleanUp(table.mark(table.place()), Duration.ofDays(7));
         assertThat(bucket.partUploads().list("")).hasSize(3);
 
-        cleanUp(table.mark(), ANY_AGE);
+        cleanUp(table.mark(table.place()), ANY_AGE);
         assertThat(bucket.partUploads().list(""))
                 .extracting(PartUploadInfo::key)
                 .containsExactlyInAnyOrder("of nobody", "committed");
@@ -184,7 +184,7 @@ class KeplerOutboxTest {
         });
         OutboxTable found = new OutboxTable(proxy);
         found.check();
-        return found.mark();
+        return found.mark(found.place());
     }
 
     @Test
@@ -238,7 +238,7 @@ class KeplerOutboxTest {
         table.check();
         outbox.put(transaction, bucket, "rolled back", text(""));
         transaction.rollback();
-        OutboxCleanup cleanup = new OutboxCleanup(table, table.mark(), node.cluster(), ANY_AGE);
+        OutboxCleanup cleanup = new OutboxCleanup(table, table.mark(table.place()), node.cluster(), ANY_AGE);
         OutboxRelay relay = new OutboxRelay(table, node.cluster(), "job", cleanup);
 
         relay.start();
@@ -253,7 +253,7 @@ class KeplerOutboxTest {
     @Test
     void theCleanupSparesTheUploadOfAnOpenTransaction() throws Exception {
         table.check();
-        String mark = table.mark();
+        String mark = table.mark(table.place());
         outbox.put(transaction, bucket, "42.pdf", text("paid"));
         Thread cleaner = new Thread(() -> cleanUp(mark, ANY_AGE));
 

@@ -1,6 +1,7 @@
 package io.keplerfs.jdbc;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.keplerfs.Bucket;
 import io.keplerfs.InMemoryNetwork;
@@ -9,6 +10,7 @@ import io.keplerfs.KeplerOptions;
 import java.io.InputStream;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Proxy;
+import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.ResultSet;
 import java.sql.SQLException;
@@ -21,6 +23,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 
 /** Tests the outbox with data sources that hand out connections in the middle of a transaction. */
 @Tag("long")
@@ -93,6 +96,39 @@ class OutboxPoolsTest {
                 other.put(transaction, bucket, key, InputStream.nullInputStream());
             }
             transaction.commit();
+        }
+    }
+
+    @Test
+    void aConnectionToAnotherDatabaseWithTheSameTablesIsRefused() throws Exception {
+        DataSource ofTenant = UrlDataSource.of("jdbc:h2:mem:" + UUID.randomUUID());
+        KeplerOutbox.createTable(direct);
+        try (Connection foreign = ofTenant.getConnection();
+                KeplerOutbox outbox = KeplerOutbox.start(direct, node.cluster())) {
+            KeplerOutbox.createTable(ofTenant);
+            foreign.setAutoCommit(false);
+
+            assertThatThrownBy(() -> outbox.put(foreign, bucket, "a", InputStream.nullInputStream()))
+                    .isInstanceOf(IllegalArgumentException.class)
+                    .hasMessageContaining("not of the database of this outbox");
+            assertThat(rows(foreign, "kepler_outbox")).isZero();
+        }
+    }
+
+    @Test
+    void anotherAddressOfTheSameDatabaseIsAccepted(@TempDir Path directory) throws Exception {
+        DataSource own = UrlDataSource.of("jdbc:h2:" + directory.resolve("shop"));
+        try (Connection transaction =
+                UrlDataSource.of("jdbc:h2:file:" + directory.resolve("shop")).getConnection()) {
+            KeplerOutbox.createTable(own);
+            try (KeplerOutbox outbox = KeplerOutbox.start(own, node.cluster())) {
+                transaction.setAutoCommit(false);
+                outbox.put(transaction, bucket, "a", InputStream.nullInputStream());
+                transaction.commit();
+
+                assertThat(outbox.flush()).isTrue();
+                assertThat(bucket.find("a")).isPresent();
+            }
         }
     }
 
