@@ -226,10 +226,11 @@ public final class Lease implements AutoCloseable {
             if (state.phase() != Phase.HELD) {
                 return false;
             }
+            boolean wasHeld = isHeld();
             try {
                 file.replace(state.etag(), record.released());
             } catch (PreconditionFailedException | IndeterminateException unclear) {
-                if (!releaseAfter(unclear)) {
+                if (!releaseAfter(unclear, wasHeld)) {
                     return false;
                 }
             }
@@ -240,7 +241,7 @@ public final class Lease implements AutoCloseable {
         }
     }
 
-    private boolean releaseAfter(KeplerException unclear) throws KeplerException {
+    private boolean releaseAfter(KeplerException unclear, boolean wasHeld) throws KeplerException {
         Optional<FileInfo> now = file.read();
         if (unclear instanceof IndeterminateException maybe
                 && now.isPresent()
@@ -249,7 +250,8 @@ public final class Lease implements AutoCloseable {
         }
         if (now.isEmpty() || !LeaseRecord.of(now.get()).holder().equals(record.holder())) {
             state = new State(Phase.LOST, state.etag(), state.confirmedAt());
-            return false;
+            // The next holder may have followed this very release.
+            return wasHeld && unclear instanceof IndeterminateException;
         }
         file.replace(now.get().etag(), record.released());
         return true;

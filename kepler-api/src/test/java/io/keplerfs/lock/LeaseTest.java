@@ -2,6 +2,7 @@ package io.keplerfs.lock;
 
 import static io.keplerfs.DefaultWait.PATIENCE;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.keplerfs.FileInfo;
@@ -199,6 +200,16 @@ class LeaseTest {
         assertThat(lease.release()).isFalse();
         assertThatThrownBy(lease::renew).hasMessageContaining("released");
         assertThat(acquire("b", Duration.ZERO).token()).isEqualTo(2);
+    }
+
+    @Test
+    void aReleaseWhoseAnswerIsLostIsAReleaseAlthoughTheNextHolderHasBegun() throws Exception {
+        Lease lease = acquire("a", Duration.ZERO);
+        bucket.nextWritesEnd(End.DONE_UNTOLD);
+        bucket.beforeTimeout =
+                () -> assertThatCode(() -> acquire("b", Duration.ZERO)).doesNotThrowAnyException();
+
+        assertThat(lease.release()).isTrue();
     }
 
     @Test

@@ -57,6 +57,9 @@ final class MemoryBucket implements Bucket {
     private final Deque<End> script = new ArrayDeque<>();
     private long versions;
 
+    /** Runs while a writer waits for an answer that is lost. */
+    Runnable beforeTimeout = () -> {};
+
     void nextWritesEnd(End... ends) {
         script.addAll(java.util.List.of(ends));
     }
@@ -98,6 +101,7 @@ final class MemoryBucket implements Bucket {
         files.put(key, info);
         options.fencingToken().ifPresent(token -> tokens.put(key, token));
         if (end == End.DONE_UNTOLD) {
+            beforeTimeout.run();
             throw new IndeterminateException("sent, no answer", info.version());
         }
         return info;
