@@ -76,8 +76,11 @@ final class NodeProperties {
         try {
             read(setting, properties)
                     .map(value -> (T) value)
-                    // A port or a kind of disks that is set counts as asked for, and the builder has the same default.
-                    .or(() -> Settings.NODE_PORTS.contains(setting) || setting.equals(Settings.DISKS)
+                    // A port, a host or a kind of disks that is set counts as asked for, and the builder has the same
+                    // default.
+                    .or(() -> Settings.NODE_PORTS.contains(setting)
+                                    || setting.equals(Settings.DISKS)
+                                    || setting.equals(Settings.BIND_HOST)
                             ? Optional.empty()
                             : setting.springDefault())
                     .ifPresent(value -> node.set(setting, value));

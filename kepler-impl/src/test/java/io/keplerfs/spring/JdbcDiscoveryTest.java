@@ -84,10 +84,21 @@ class JdbcDiscoveryTest {
     void aSingleInstanceOnLoopbackIsReadyWhenItHasStarted() {
         application("a")
                 .withPropertyValues(
-                        "kepler.discovery-loopback=false", "kepler.expected-nodes=0", "kepler.buckets=photos")
+                        "kepler.discovery-loopback=false",
+                        "kepler.expected-nodes=0",
+                        "kepler.buckets=photos",
+                        "kepler.bind-host=127.0.0.1")
                 .run(context -> assertThat(
                                 context.getBean(KeplerNode.class).health().ready())
                         .isTrue());
+    }
+
+    /** Each instance of a deployment would be a cluster of its own. */
+    @Test
+    void discoveryDoesNotStartOnLoopbackOnlyByDefault() {
+        application("a")
+                .withPropertyValues("kepler.discovery-loopback=false", "kepler.expected-nodes=0")
+                .run(context -> assertThat(context).getFailure().hasStackTraceContaining("kepler.bind-host"));
     }
 
     @ParameterizedTest
@@ -101,7 +112,7 @@ class JdbcDiscoveryTest {
     void anOwnerThatUsesDiscoveryStartsOnlyIfItKnowsItsDisks(String property, boolean starts) {
         withoutDisks("a")
                 .withBean(JdbcConnectionPool.class, () -> JdbcConnectionPool.create(url, "", ""))
-                .withPropertyValues("kepler." + property)
+                .withPropertyValues("kepler." + property, "kepler.bind-host=127.0.0.1")
                 .run(context -> {
                     if (starts) {
                         assertThat(context).hasNotFailed();
