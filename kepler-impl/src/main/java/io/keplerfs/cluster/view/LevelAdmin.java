@@ -61,11 +61,21 @@ public final class LevelAdmin {
         Optional<View> behind = views.ownership()
                 .map(Ownership::newest)
                 .filter(view -> view.level().number() < releases.own().newestLevel());
+        behind.filter(view -> view.ids().get(0).equals(self)).ifPresent(view -> restartDayForOlderNonOwners());
         if (behind.isPresent() && releases.record().ran().compareTo(LevelStatus.RISES_AFTER) < 0) {
             releases.record().count(TICK);
         } else if (behind.isPresent() && behind.get().ids().get(0).equals(self) && !releases.isHeld()) {
             riseIfDue(behind.get());
         }
+    }
+
+    /** Members without data count no time themselves. */
+    private void restartDayForOlderNonOwners() {
+        var unused = nonOwnersWithout(releases.own().newestLevel()).thenAccept(older -> {
+            if (!older.isEmpty()) {
+                releases.record().restart();
+            }
+        });
     }
 
     private void riseIfDue(View view) {
@@ -172,6 +182,16 @@ public final class LevelAdmin {
 
     /** Members without data are in no view and promise nothing. But one that runs and does not know the level would stop serving. */
     private CompletableFuture<Void> sparesNonOwners(FormatLevel level) {
+        return nonOwnersWithout(level.number())
+                .thenCompose(older -> older.isEmpty()
+                        ? CompletableFuture.completedFuture(null)
+                        : refuse("the format level cannot rise to " + level.number()
+                                + ", because members without data would be locked out: " + String.join(", ", older)
+                                + ". Update or stop them"));
+    }
+
+    /** Describes the members without data that answer, and do not know this level. */
+    private CompletableFuture<Set<String>> nonOwnersWithout(int level) {
         Set<String> older = new TreeSet<>();
         List<MemberInfo> nonOwners = gossiped.get().stream()
                 .filter(member -> !member.ownsData() && member.state() == MemberState.ALIVE)
@@ -179,13 +199,9 @@ public final class LevelAdmin {
         return Futures.all(
                         nonOwners,
                         member -> releases.ask(member.id())
-                                .thenAccept(told -> told.filter(release -> !release.knows(level.number()))
+                                .thenAccept(told -> told.filter(release -> !release.knows(level))
                                         .ifPresent(release -> older.add(member.label() + " runs release " + release))))
-                .thenCompose(all -> older.isEmpty()
-                        ? CompletableFuture.completedFuture(null)
-                        : refuse("the format level cannot rise to " + level.number()
-                                + ", because members without data would be locked out: " + String.join(", ", older)
-                                + ". Update or stop them"));
+                .thenApply(all -> older);
     }
 
     private CompletableFuture<View> promise(View view, FormatLevel level, boolean despiteHold) {

@@ -20,6 +20,7 @@ import io.keplerfs.UnavailableException;
 import io.keplerfs.admin.ClusterAdmin;
 import io.keplerfs.base.wire.FormatLevel;
 import io.keplerfs.cluster.rpc.MessageKind;
+import io.keplerfs.cluster.view.release.LevelStatus;
 import io.keplerfs.cluster.view.release.Release;
 import io.keplerfs.sim.whole.ChangingOwners;
 import io.keplerfs.sim.whole.ClustersApart;
@@ -237,6 +238,29 @@ class NonOwnerStoriesTest {
         WholeNode updated = startNonOwner();
         assertThat(world.await(owner(0).levels().finish()).level()).isEqualTo(FormatLevel.NEWEST.number());
         assertThat(world.read(updated, "file")).isEqualTo(LARGE);
+    }
+
+    @Test
+    void theDayBeforeTheRiseBeginsWithItsUpdate() {
+        world = new ClustersApart(1, List.of(3), Duration.ofDays(1), number -> OldFormats.LAST_RELEASE);
+        WholeNode old = world.newNode(false);
+        old.ownsData = false;
+        old.release = OldFormats.LAST_RELEASE;
+        old.start();
+        for (int number = 0; number < 3; number++) {
+            owner(number).crash();
+            owner(number).release = Release.THIS;
+            owner(number).start();
+            world.pass(Duration.ofSeconds(5));
+        }
+        Duration before = Duration.ofMinutes(10);
+        world.pass(before);
+
+        old.crash();
+        startNonOwner();
+
+        assertThat(world.await(owner(0).levels().status()).risesIn().orElseThrow())
+                .isGreaterThan(LevelStatus.RISES_AFTER.minus(before.dividedBy(2)));
     }
 
     @Test
