@@ -7,7 +7,9 @@ import io.keplerfs.ListOptions;
 import io.keplerfs.Waiting;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
 import java.util.function.Predicate;
 
 /** Finds buckets page by page, because the settings of all buckets may not fit into memory. */
@@ -20,16 +22,22 @@ public final class BucketSearch {
 
     /** Async twin of {@link #names}. */
     public static CompletableFuture<List<String>> namesAsync(KeplerCluster cluster, Predicate<BucketInfo> isWanted) {
-        return addNames(cluster, isWanted, ListOptions.prefix(""), new ArrayList<>());
+        return collect(cluster, bucket -> isWanted.test(bucket) ? Optional.of(bucket.name()) : Optional.empty());
     }
 
-    private static CompletableFuture<List<String>> addNames(
-            KeplerCluster cluster, Predicate<BucketInfo> isWanted, ListOptions from, List<String> found) {
+    /** @param keep takes from a bucket what stays in memory after its page */
+    public static <T> CompletableFuture<List<T>> collect(
+            KeplerCluster cluster, Function<BucketInfo, Optional<T>> keep) {
+        return collect(cluster, keep, ListOptions.prefix(""), new ArrayList<>());
+    }
+
+    private static <T> CompletableFuture<List<T>> collect(
+            KeplerCluster cluster, Function<BucketInfo, Optional<T>> keep, ListOptions from, List<T> found) {
         return cluster.bucketPageAsync(from).thenCompose(page -> {
-            page.buckets().stream().filter(isWanted).map(BucketInfo::name).forEach(found::add);
+            page.buckets().forEach(bucket -> keep.apply(bucket).ifPresent(found::add));
             return page.next()
-                    .map(after -> addNames(cluster, isWanted, from.withAfter(after), found))
-                    .orElseGet(() -> CompletableFuture.completedFuture(found));
+                    .map(after -> collect(cluster, keep, from.withAfter(after), found))
+                    .orElseGet(() -> CompletableFuture.completedFuture(List.copyOf(found)));
         });
     }
 }

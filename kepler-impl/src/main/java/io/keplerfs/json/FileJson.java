@@ -60,8 +60,6 @@ public record FileJson(UnaryOperator<Notes> shown) {
             json.field("createdAt", BucketInfo::createdAt, TIME),
             json.fieldUnless(BucketSettings.DEFAULTS, "settings", BucketInfo::settings, SETTINGS)));
 
-    public static final Codec<List<BucketInfo>> BUCKETS = BUCKET.listIn("buckets");
-
     public static final Codec<BucketPage> BUCKET_PAGE = object(json -> new BucketPage(
             json.field("buckets", BucketPage::buckets, BUCKET.list()), json.optional("next", BucketPage::next, TEXT)));
 

@@ -6,6 +6,7 @@ import io.keplerfs.ListOptions;
 import io.keplerfs.NotFoundException;
 import io.keplerfs.cli.console.Visible;
 import io.keplerfs.folder.Folder;
+import io.keplerfs.inner.BucketSearch;
 import io.keplerfs.text.BucketAndKey;
 import io.keplerfs.text.PathText;
 import io.keplerfs.text.Words;
@@ -98,8 +99,8 @@ public record FilePath(String bucket, String key) {
     /** Returns the given paths, or every bucket if there are none. */
     static List<FilePath> orAllBuckets(List<FilePath> given, KeplerCluster cluster) throws KeplerException {
         return given.isEmpty()
-                ? cluster.buckets().stream()
-                        .map(bucket -> new FilePath(bucket.name(), ""))
+                ? BucketSearch.names(cluster, any -> true).stream()
+                        .map(bucket -> new FilePath(bucket, ""))
                         .toList()
                 : given;
     }

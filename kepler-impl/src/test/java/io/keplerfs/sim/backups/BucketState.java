@@ -50,7 +50,7 @@ record BucketState(BucketSettings settings, Map<String, List<Version>> histories
         }
     }
 
-    /** A node that was cut off may have missed the end of a restore. A listing does not come from its cache, but may leave out long notes. */
+    /** A node that was cut off may have missed the end of a restore. A listing does not come from its cache. */
     private static BucketSettings settingsOf(KeplerCluster cluster, String name) throws IOException {
         BucketInfo cached = cluster.bucketInfo(name);
         List<BucketInfo> listed =
