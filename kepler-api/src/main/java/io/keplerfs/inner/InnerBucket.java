@@ -110,6 +110,14 @@ public interface InnerBucket extends Bucket, InnerNotes {
     /** Whether a node of this process serves it. Its caller then needs no access key, and may choose the tags of parts. */
     boolean isEmbedded();
 
+    /** Whether an append or an edit keeps the {@link FileInfo#fileId}, as from format level 7 on. Does no I/O. */
+    boolean keepsFileIds();
+
+    /** As {@link #keepsFileIds()}. A bucket of an application cannot tell, and counts as one that does. */
+    static boolean keepsFileIdsIn(Bucket bucket) {
+        return of(bucket).map(InnerBucket::keepsFileIds).orElse(true);
+    }
+
     /** Writes nothing, and so needs no quota. A remote caller needs all rights for the bucket, and a node that has the route. */
     CompletableFuture<KeyCheck.Result> checkKeyAsync(KeyCheck check);
 

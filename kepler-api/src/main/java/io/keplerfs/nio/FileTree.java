@@ -9,6 +9,7 @@ import io.keplerfs.NotFoundException;
 import io.keplerfs.Notes;
 import io.keplerfs.PreconditionFailedException;
 import io.keplerfs.PutOptions;
+import io.keplerfs.inner.InnerBucket;
 import io.keplerfs.inner.MoveClaim;
 import io.keplerfs.inner.PathChange;
 import io.keplerfs.nio.protocol.FileNotes;
@@ -278,6 +279,14 @@ final class FileTree {
             throw new NoSuchFileException(path.toString());
         }
         ended.forEach(OpenFile::unlink);
+        if (existed && !InnerBucket.keepsFileIdsIn(path.bucket())) {
+            // Nothing tells whether these have appended to the deleted file, or to an earlier one.
+            writers.stream()
+                    .filter(writer ->
+                            writer.isLinkedWriter() && writer.request().appends())
+                    .forEach(
+                            writer -> writer.discard(new NoSuchFileException(path.toString(), null, "it was deleted")));
+        }
     }
 
     /** Returns false if the path names nothing. */

@@ -5,6 +5,7 @@ import static java.nio.file.StandardOpenOption.CREATE_NEW;
 import io.keplerfs.FileInfo;
 import io.keplerfs.ForbiddenException;
 import io.keplerfs.PutOptions;
+import io.keplerfs.inner.InnerBucket;
 import io.keplerfs.nio.content.Draft;
 import io.keplerfs.nio.content.OverwriteRule;
 import io.keplerfs.nio.content.VersionReader;
@@ -232,7 +233,8 @@ final class NewFile {
             throws IOException {
         BucketPath path = next.path();
         // A source can also end early without a failure.
-        OverwriteRule asStalled = new OverwriteRule(OverwriteRule.Row.REPLACE, true, true);
+        OverwriteRule asStalled =
+                new OverwriteRule(OverwriteRule.Row.REPLACE, true, true, InnerBucket.keepsFileIdsIn(path.bucket()));
         return path.getFileSystem().repeats().untilWon(path, next.description().timeout(), () -> {
             // The lookup comes first. If the reservation outlasts it, the file is not that of a later copy.
             Optional<FileInfo> current = FileTree.findFileToChange(path);

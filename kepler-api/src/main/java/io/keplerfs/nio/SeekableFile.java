@@ -8,6 +8,7 @@ import io.keplerfs.GetOptions;
 import io.keplerfs.KeplerException;
 import io.keplerfs.PutOptions;
 import io.keplerfs.UnavailableException;
+import io.keplerfs.inner.InnerBucket;
 import io.keplerfs.nio.content.Draft;
 import io.keplerfs.nio.content.OverwriteRule;
 import io.keplerfs.nio.content.OverwriteRule.Row;
@@ -232,7 +233,7 @@ final class SeekableFile extends OpenFile {
         // Files.write of an array is never a fragment, and the lookup of its open is still fresh.
         boolean isAtHand = request().isPlain(seen()) && NewFile.isCalledWithWholeContent();
         boolean isStalled = !isAtHand && nanoTime() - beganNanos >= OverwriteRule.STALLED_AFTER.toNanos();
-        OverwriteRule rule = new OverwriteRule(row, isStalled, false);
+        OverwriteRule rule = new OverwriteRule(row, isStalled, false, InnerBucket.keepsFileIdsIn(bucket()));
         // The condition of a store to a new name finds another file by itself.
         boolean looksUp = switch (row) {
             case REPLACE ->

@@ -13,15 +13,16 @@ import org.jspecify.annotations.Nullable;
  *
  * @param appends whether all nodes of the cluster have the route of appends
  * @param paths whether all nodes run the changes of file systems, and the caller's key may both read and write
+ * @param fileIds whether an append or an edit keeps the id of its file
  */
-public record GatewayFeatures(boolean appends, boolean paths) {
+public record GatewayFeatures(boolean appends, boolean paths, boolean fileIds) {
     public static final String HEADER = "X-Kepler-Features";
-    public static final GatewayFeatures NONE = new GatewayFeatures(false, false);
+    public static final GatewayFeatures NONE = new GatewayFeatures(false, false, false);
 
     /** Ignores the words of newer releases. */
     public static GatewayFeatures parse(@Nullable String header) {
         List<String> words = wordsOf(header);
-        return new GatewayFeatures(words.contains("appends"), words.contains("paths"));
+        return new GatewayFeatures(words.contains("appends"), words.contains("paths"), words.contains("file-ids"));
     }
 
     /** Whether the gateway answers in frames if it is asked to. */
@@ -34,6 +35,6 @@ public record GatewayFeatures(boolean appends, boolean paths) {
     }
 
     public String asHeader() {
-        return (appends ? "appends " : "") + (paths ? "paths " : "") + "frames";
+        return (appends ? "appends " : "") + (paths ? "paths " : "") + (fileIds ? "file-ids " : "") + "frames";
     }
 }

@@ -48,7 +48,7 @@ public interface Intercepted {
                             throw failure.getCause();
                         }
                     };
-                    boolean isLocal = List.of("name", "versions", "toString", "isEmbedded")
+                    boolean isLocal = List.of("name", "versions", "toString", "isEmbedded", "keepsFileIds")
                             .contains(method.getName());
                     Object result;
                     try {

@@ -33,8 +33,9 @@ import java.util.Optional;
  *
  * @param isStalled whether the writer may have given up halfway, and its retry may have overtaken it
  * @param isCopy whether the store ends a copy that replaces. Such a copy is one call, so it may take effect after all changes beside it
+ * @param hasFileIds false if each append looks like a new file
  */
-public record OverwriteRule(Row row, boolean isStalled, boolean isCopy) {
+public record OverwriteRule(Row row, boolean isStalled, boolean isCopy, boolean hasFileIds) {
     /** A sender rarely tries again sooner. A quicker writer saves the condition, which costs a round trip. */
     public static final Duration STALLED_AFTER = Duration.ofSeconds(2);
 
@@ -85,9 +86,10 @@ public record OverwriteRule(Row row, boolean isStalled, boolean isCopy) {
         return isCopy ? Verdict.KEEP : Verdict.REFUSE;
     }
 
-    /** Whether an append or an edit has made this version. */
-    private static boolean isChangedInPlace(FileInfo file) {
-        return !file.fileId().equals(file.version()) && MoveClaim.behind(file).isEmpty();
+    /** Whether an append or an edit may have made this version. */
+    private boolean isChangedInPlace(FileInfo file) {
+        return !(hasFileIds && file.fileId().equals(file.version()))
+                && MoveClaim.behind(file).isEmpty();
     }
 
     private static Verdict create(Draft draft, FileInfo other) throws IOException {

@@ -39,6 +39,11 @@ final class ObservedInnerBucket extends ObservedBucket implements InnerBucket {
     }
 
     @Override
+    public boolean keepsFileIds() {
+        return own.keepsFileIds();
+    }
+
+    @Override
     public boolean isEmbedded() {
         return own.isEmbedded();
     }

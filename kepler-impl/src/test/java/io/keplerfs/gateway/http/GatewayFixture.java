@@ -118,8 +118,8 @@ public final class GatewayFixture implements AutoCloseable {
     }
 
     private HttpGateway newGateway(WebServer server, HealthCheck check) {
-        GatewayOptions options =
-                new GatewayOptions("1.2.3", () -> clusterMillis.getAsLong(), Optional.of(keys), backups, access());
+        GatewayOptions options = new GatewayOptions(
+                "1.2.3", () -> clusterMillis.getAsLong(), () -> true, Optional.of(keys), backups, access());
         return new HttpGateway(server, options, served, check, monitor, () -> measures);
     }
 

@@ -45,6 +45,10 @@ public final class GatewayContext {
         return server.nanoTime();
     }
 
+    boolean keepsFileIds() {
+        return options.keepsFileIds().getAsBoolean();
+    }
+
     long clusterMillis() {
         return options.clusterMillis().getAsLong();
     }
