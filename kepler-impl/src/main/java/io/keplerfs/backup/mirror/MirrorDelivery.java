@@ -80,6 +80,9 @@ public final class MirrorDelivery implements Delivery {
     private final Optional<BackupOwner> owner;
     private @Nullable Memory memory;
 
+    /** Null unless a pass for holds, tokens and older versions has yet to begin. */
+    private @Nullable Position beforeExactPass;
+
     /** Null until a comparison needs them. */
     private volatile @Nullable Set<String> keptCopies;
 
@@ -179,7 +182,11 @@ public final class MirrorDelivery implements Delivery {
             settled = MirrorClaim.at(site).map(MirrorClaim::settings).orElse(settled);
         }
         guard.begin(position, memory.outage);
-        requireExactPass(position);
+        if (owner.isPresent() && !position.isExact() && !position.isAtStart()) {
+            beforeExactPass = position;
+        } else {
+            position.setExact(owner.isPresent());
+        }
         if (!memory.hasCheckedKey.getAndSet(true)) {
             warnOfKey();
         }
@@ -187,15 +194,19 @@ public final class MirrorDelivery implements Delivery {
         turns().toKeepIndex(() -> index().begin(means));
     }
 
-    /** Whoever has sent the changes so far may have left out holds, tokens and older versions. The index stays valid meanwhile. */
-    private void requireExactPass(Position position) throws IOException {
-        boolean isDue = owner.isPresent() && !position.isExact() && !position.isAtStart();
-        if (isDue) {
+    /**
+     * Whoever has sent the changes so far may have left out holds, tokens and older versions. Claim and index stay valid during the pass,
+     * so it begins only when the changes behind the former cursor are sent.
+     */
+    private void beginExactPassIfDue() throws IOException {
+        Position position = beforeExactPass;
+        if (position != null && position.isCaughtUp()) {
             String ofIndex = position.note();
             position.forget();
             position.note(ofIndex);
+            position.setExact(true);
+            beforeExactPass = null;
         }
-        position.setExact(owner.isPresent());
     }
 
     /** The backup works with such a key too, so neither the result nor a failure holds up the mirror. */
@@ -259,7 +270,7 @@ public final class MirrorDelivery implements Delivery {
     @Override
     public boolean admitWriters(List<String> ofFailed) throws IOException {
         unacknowledged().addAll(ofFailed);
-        if (!guard.coverage().isComplete()) {
+        if (!guard.coverage().isComplete() || beforeExactPass != null) {
             return false;
         }
 
@@ -351,6 +362,7 @@ public final class MirrorDelivery implements Delivery {
             }
         }
         guard.tell(hasPassedAllFiles, hasFailedKeys, index().isWhole());
+        beginExactPassIfDue();
     }
 
     @Override

@@ -115,6 +115,27 @@ class HoldsOfCopiesTest {
         }
     }
 
+    /** A pass over all files takes hours, and the claim says all the time that the backup is whole. */
+    @Test
+    void theChangesBehindTheCursorOfTheLastReleaseAreSentBeforeThePassForHolds() throws IOException {
+        two.mirror("a").close();
+        two.owner = Optional.of(new SourceNode.BackupOwner(
+                "offsite", List::of, Optional::empty, () -> true, (cluster, bucket) -> Set.of()));
+        ManualPosition position = new ManualPosition();
+        position.isAtStart = false;
+        position.isExact = false;
+
+        MirrorDelivery mirror = two.begin(two.source, MirrorOptions.defaults(), two.site, 2, position);
+        assertThat(position.timesForgotten).isZero();
+        assertThat(position.isExact).isFalse();
+        assertThat(mirror.admitWriters(List.of())).isFalse();
+
+        mirror.afterChanges(true, false);
+        assertThat(position.timesForgotten).isOne();
+        assertThat(position.isExact).isTrue();
+        assertThat(mirror.admitWriters(List.of())).isTrue();
+    }
+
     /** The mirror of a writer who waits does not learn whether the write was a delete, or was refused. */
     @Test
     void theCopyOfAFileThatARestoreHasLeftOutGoesOnlyWithItsDelete() throws IOException {

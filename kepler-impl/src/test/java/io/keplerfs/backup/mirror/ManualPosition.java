@@ -12,6 +12,7 @@ final class ManualPosition implements Delivery.Position {
     boolean isAtStart = true;
     boolean isComparing;
     boolean isFenced;
+    boolean isExact = true;
     long completeMillis = System.currentTimeMillis();
     private String note = "";
     private Object kept;
@@ -52,6 +53,16 @@ final class ManualPosition implements Delivery.Position {
     @Override
     public boolean isAtStart() {
         return isAtStart;
+    }
+
+    @Override
+    public boolean isExact() {
+        return isExact;
+    }
+
+    @Override
+    public void setExact(boolean value) {
+        isExact = value;
     }
 
     @Override
