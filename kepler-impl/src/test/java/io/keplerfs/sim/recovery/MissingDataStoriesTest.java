@@ -206,6 +206,25 @@ class MissingDataStoriesTest {
         assertReported(0, Set.of("file 0"));
     }
 
+    @Test
+    void aClusterIsNotRedundantWhileAnOwnerHasANeededChunkInQuarantine() {
+        start(3);
+        putFiles(2);
+        node(0).crash();
+        node(0).storeWrapper = CountingQuarantine::new;
+        node(0).start();
+        within(Duration.ofMinutes(5), () -> obstacle(1).isEmpty());
+        ChunkId chunk = firstChunk(content(0, 3));
+        assertThat(node(0).diskContent.rot(chunk, 0)).isPresent();
+        assertThat(world.failureOf(node(0).store().readChunk(chunk, 0, ByteBuffer.allocate(0), true)))
+                .isPresent();
+
+        within(Duration.ofMinutes(5), () -> obstacle(1).isEmpty());
+
+        assertThat(world.failureOf(node(0).store().readChunk(chunk, 0, ByteBuffer.allocate(0), true)))
+                .isEmpty();
+    }
+
     @ParameterizedTest
     @ValueSource(booleans = {true, false})
     void aLargeFileIsReportedIfItLosesAnIndexChunkOrAChunkThatOneLists(boolean losesIndex) {
