@@ -211,17 +211,20 @@ class FoundingTest {
 
     @ParameterizedTest
     @CsvSource({
-        "1, 1, 1, true",
-        "2, 1, 1, false",
-        "2, 2, 2, true",
-        "3, 2, 2, false",
-        "3, 3, 3, true",
-        "3, 1, 3, false",
-        "5, 3, 3, true",
-        "6, 3, 3, false"
+        "0, 1, 1, 1, true",
+        "0, 2, 1, 1, false",
+        "0, 2, 2, 2, true",
+        "0, 3, 2, 2, false",
+        "0, 3, 3, 3, true",
+        "0, 3, 1, 3, false",
+        "0, 5, 3, 3, true",
+        "0, 6, 3, 3, false",
+        "3, 3, 1, 3, false",
+        "3, 5, 3, 3, true",
+        "3, 6, 3, 3, false"
     })
     void byDefaultThreeNodesOrAllSeedsMustMeetAndAMajorityOfTheSeeds(
-            int addresses, int runningSeeds, int nodes, boolean founds) {
+            int expected, int addresses, int runningSeeds, int nodes, boolean founds) {
         SimLoop loop = new SimLoop(1);
         SimNetwork network = new SimNetwork(loop, Weather.FINE);
         List<Membership.Seed> seeds = IntStream.rangeClosed(1, addresses)
@@ -230,7 +233,7 @@ class FoundingTest {
                         : new Membership.Seed(seed(number).address(), Optional.empty(), false))
                 .toList();
         ClusterFounding.Rules rules = new ClusterFounding.Rules(
-                seeds.stream().map(Membership.Seed::address).toList(), () -> seeds, 0, Optional.empty());
+                seeds.stream().map(Membership.Seed::address).toList(), () -> seeds, expected, Optional.empty());
         Founder one = new Founder(loop, network, 1, rules);
         for (int number = 2; number <= nodes; number++) {
             Founder other = new Founder(loop, network, number, rules);
@@ -403,8 +406,9 @@ class FoundingTest {
     void aClusterIsNotFoundedBeforeTheExpectedNodesHaveMet() {
         SimLoop loop = new SimLoop(1);
         SimNetwork network = new SimNetwork(loop, Weather.FINE);
-        Founder one = new Founder(loop, network, 1, rules(3));
-        Founder other = new Founder(loop, network, 2, rules(3));
+        ClusterFounding.Rules rules = rules("all:1", 3, seed(1), seed(2), SILENT);
+        Founder one = new Founder(loop, network, 1, rules);
+        Founder other = new Founder(loop, network, 2, rules);
         one.tell(other);
         other.tell(one);
         loop.runUntil(() -> false, Duration.ofHours(1));
@@ -412,7 +416,7 @@ class FoundingTest {
                 .startsWith("waiting for 1 of 3 nodes to found the cluster. No answer from 10.0.0.8:1");
         assertThat(one.views.clusterId()).isEmpty();
 
-        Founder last = new Founder(loop, network, 3, rules(3));
+        Founder last = new Founder(loop, network, 3, rules);
         last.tell(one);
         one.tell(last);
         loop.runUntil(() -> false, Duration.ofSeconds(5));

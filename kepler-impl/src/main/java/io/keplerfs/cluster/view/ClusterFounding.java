@@ -393,7 +393,8 @@ public final class ClusterFounding implements ClusterEntry {
 
     /** Among many seeds, the usual number could meet twice, or consist of nodes that are no seeds. A registry also lists dead nodes. */
     private boolean needsMajority() {
-        return rules.expectedNodes() == 0 && rules.registry().isEmpty();
+        return (rules.expectedNodes() == 0 || rules.expectedNodes() >= USUAL_NODES)
+                && rules.registry().isEmpty();
     }
 
     private String progress(List<Membership.Seed> seeds) {
