@@ -164,6 +164,31 @@ class BehindProxyTest {
     }
 
     @Test
+    void aProxyThatIsNotTrustedLendsItsAddressToNobody() throws Exception {
+        try (RealGateways cluster = behind("10.0.0.0/8")) {
+            S3Client s3 = appOf(cluster);
+            s3.put("open").send().isOk();
+            s3.put("open?policy").body("""
+                    {"Statement":[{"Effect":"Allow","Principal":"*","Action":"s3:PutObject","Resource":"arn:aws:s3:::open/a",
+                    "Condition":{"IpAddress":{"aws:SourceIp":"127.0.0.0/8"}}},
+                    {"Effect":"Deny","Principal":"*","Action":"s3:PutObject","Resource":"arn:aws:s3:::open/b",
+                    "Condition":{"NotIpAddress":{"aws:SourceIp":"127.0.0.0/8"}}},
+                    {"Effect":"Deny","Principal":"*","Action":"s3:PutObject","Resource":"arn:aws:s3:::open/c",
+                    "Condition":{"IpAddress":{"aws:SourceIp":"127.0.0.0/8"}}}]}""").send().hasStatus(204);
+            Function<String[], List<Integer>> statuses = headers -> Stream.of(
+                            s3.withKey("", "").put("open/a"), s3.put("open/b"), s3.put("open/c"), s3.put("open/d"))
+                    .map(put -> put.headers(headers).send().status())
+                    .toList();
+
+            assertThat(statuses.apply(new String[0])).containsExactly(200, 200, 403, 200);
+            assertThat(statuses.apply(new String[] {"X-Forwarded-For", "192.0.2.1"}))
+                    .containsExactly(403, 403, 403, 200);
+            assertThat(statuses.apply(new String[] {"Forwarded", "for=192.0.2.1"}))
+                    .containsExactly(403, 403, 403, 200);
+        }
+    }
+
+    @Test
     void aClientThatTheProxyDoesNotNameIsNotToldWhereTheAdminKeyIs() throws Exception {
         try (RealGateways cluster = new RealGateways(1, options -> options.trustedProxies(List.of("127.0.0.1")))) {
             assertThat(cluster.call("GET", "/v1/keys").header(AdminKey.HEADER)).endsWith(AdminKey.FILE);

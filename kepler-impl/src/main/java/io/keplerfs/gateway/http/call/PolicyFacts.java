@@ -64,6 +64,8 @@ record PolicyFacts(
     @Override
     public boolean isUnknown(ConditionKey key) {
         return key.kind() == ConditionKey.Kind.EXISTING_TAG
+                || (key.kind() == ConditionKey.Kind.SOURCE_ADDRESS
+                        && exchange.sender().isDoubtful())
                 || (key.kind() == ConditionKey.Kind.LIST_PARAMETER && listing.isEmpty());
     }
 }

@@ -108,9 +108,12 @@ record RequestFacts(
                 : S3Request.headerText(value);
     }
 
-    /** These operations replace or delete an object without reading it. */
+    /** The operations below replace or delete an object without reading it. */
     @Override
     public boolean isUnknown(ConditionKey key) {
+        if (key.kind() == ConditionKey.Kind.SOURCE_ADDRESS) {
+            return request.sender().isDoubtful();
+        }
         return key.kind() == ConditionKey.Kind.EXISTING_TAG
                 && switch (operation) {
                     case PUT_OBJECT,

@@ -10,10 +10,11 @@ import java.util.Optional;
  * @param tls whether the client speaks TLS
  * @param host the name that the client has called, perhaps with a port. Empty if it has named none
  * @param hidden whether a trusted proxy has passed the request on without the address of the client
+ * @param isDoubtful whether a peer that is not trusted has named another client. The address may then be that of the client or of a proxy
  */
-public record Sender(InetAddress address, boolean tls, String host, boolean hidden) {
+public record Sender(InetAddress address, boolean tls, String host, boolean hidden, boolean isDoubtful) {
     public Sender(InetAddress address, boolean tls, String host) {
-        this(address, tls, host, false);
+        this(address, tls, host, false, false);
     }
 
     /** Empty if the client is hidden. Whatever grants something to an address asks here, so that nobody passes for the proxy. */

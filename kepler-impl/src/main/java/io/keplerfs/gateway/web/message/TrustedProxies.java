@@ -50,7 +50,11 @@ public record TrustedProxies(List<AddressRange> ranges) {
 
     /** @param peer the other end of the connection */
     public Sender senderOf(Sender peer, HttpHeaders headers) {
-        if (!trusts(peer.address()) || HEADERS.stream().noneMatch(headers::contains)) {
+        if (!trusts(peer.address())) {
+            return headers.contains(FOR) || headers.contains("Forwarded")
+                    ? new Sender(peer.address(), peer.tls(), peer.host(), false, true)
+                    : peer;
+        } else if (HEADERS.stream().noneMatch(headers::contains)) {
             return peer;
         }
         IntFunction<Hop> hops = headers.contains(FOR) || headers.contains(PROTO) || !headers.contains("Forwarded")
@@ -64,7 +68,7 @@ public record TrustedProxies(List<AddressRange> ranges) {
             }
             Optional<InetAddress> address = address(hop.address);
             sender = new Sender(
-                    address.orElse(sender.address()), isTls(hop, sender), host(hop, sender), address.isEmpty());
+                    address.orElse(sender.address()), isTls(hop, sender), host(hop, sender), address.isEmpty(), false);
             if (address.isEmpty()) {
                 break;
             }

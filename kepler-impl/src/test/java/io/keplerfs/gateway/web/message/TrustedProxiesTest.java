@@ -9,6 +9,7 @@ import io.keplerfs.InMemoryNetwork;
 import io.keplerfs.KeplerOptions;
 import io.netty.handler.codec.http.DefaultHttpHeaders;
 import io.netty.handler.codec.http.HttpHeaders;
+import java.net.InetAddress;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -64,6 +65,9 @@ class TrustedProxiesTest {
         assertThat(sender.address()).isEqualTo(InetAddresses.forString(address));
         assertThat(sender.origin()).isEqualTo(origin);
         assertThat(senderOf("11.0.0.1", false, headers))
+                .usingRecursiveComparison()
+                .withEqualsForType(Object::equals, InetAddress.class)
+                .ignoringFields("isDoubtful")
                 .isEqualTo(new Sender(InetAddresses.forString("11.0.0.1"), false, "node"));
     }
 
