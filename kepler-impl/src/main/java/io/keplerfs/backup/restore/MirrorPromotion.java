@@ -4,6 +4,7 @@ import io.keplerfs.Bucket;
 import io.keplerfs.BucketInfo;
 import io.keplerfs.BucketSettings;
 import io.keplerfs.CorruptFileException;
+import io.keplerfs.ExpiryRule;
 import io.keplerfs.FileInfo;
 import io.keplerfs.FileSnapshot;
 import io.keplerfs.FileVersion;
@@ -116,7 +117,11 @@ public final class MirrorPromotion {
         clock.pauseCall(ClaimGuard.CLAIM_HOLDS);
         RestorePlan plan = destination.plan(
                 new RestorePlan.Backup(
-                        RestorePlan.Tool.MIRROR_RESTORE, claim.bucket(), Optional.of(claim.settings()), false, false),
+                        RestorePlan.Tool.MIRROR_RESTORE,
+                        claim.bucket(),
+                        Optional.of(withRulesOfTarget(claim.settings(), info.settings())),
+                        false,
+                        false),
                 true);
         // A bucket with another name gets only the denials of the policy, and goes on ignoring the grants of its files.
         BucketSettings after = destination.change(now -> RestorePlan.sparingTheCaller(
@@ -141,6 +146,17 @@ public final class MirrorPromotion {
             differing.put(ComparisonText.HOLDS, ComparisonText.LOST_HOLDS);
         }
         return new MirrorCopy.Report(files.counts(), files.bytes(), completeAt, differing, plan.applied(after));
+    }
+
+    /** The bucket goes on keeping versions. If the original kept none, only the target's rules make a delete final. */
+    private static BucketSettings withRulesOfTarget(BucketSettings original, BucketSettings target) {
+        BucketSettings both = original;
+        for (ExpiryRule rule : target.expiry()) {
+            if (original.versioning() == BucketSettings.Versioning.OFF && rule.kind() == ExpiryRule.Kind.OLD_VERSIONS) {
+                both = both.withExpiry(rule);
+            }
+        }
+        return both;
     }
 
     private static BucketSettings withPolicyInForce(BucketSettings now) {

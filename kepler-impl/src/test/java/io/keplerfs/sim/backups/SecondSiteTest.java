@@ -9,6 +9,7 @@ import com.google.common.util.concurrent.MoreExecutors;
 import io.keplerfs.Bucket;
 import io.keplerfs.BucketSettings;
 import io.keplerfs.DeleteOptions;
+import io.keplerfs.ExpiryRule;
 import io.keplerfs.FileInfo;
 import io.keplerfs.Hold;
 import io.keplerfs.KeplerCluster;
@@ -136,6 +137,19 @@ class SecondSiteTest {
             assertThat(files(second)).isEqualTo(promoted);
             assertThat(second.bucket(NAME).put("new", new byte[1]).isEncrypted())
                     .isTrue();
+        });
+    }
+
+    @Test
+    void aBucketThatHasVersionsOnlyAsATargetKeepsItsRuleForThem() {
+        simulate(1, NAME, true, () -> {
+            ExpiryRule ofTarget = ExpiryRule.oldVersions("", Duration.ofDays(30));
+            second.changeBucket(NAME, now -> now.withExpiry(ofTarget));
+            assertThat(first.bucketInfo(NAME).settings().versioning()).isEqualTo(BucketSettings.Versioning.OFF);
+
+            assertThat(promote(NAME, false, finding -> {}).isClean()).isTrue();
+
+            assertThat(second.bucketInfo(NAME).settings().expiry()).contains(ofTarget);
         });
     }
 
