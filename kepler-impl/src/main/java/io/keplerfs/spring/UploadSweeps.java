@@ -14,6 +14,7 @@ import io.keplerfs.spring.mapping.UnreadableKeysException;
 import io.keplerfs.spring.sweeps.LossCheck;
 import io.keplerfs.work.IsolatedThreads;
 import java.lang.reflect.AnnotatedElement;
+import java.sql.SQLException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -48,6 +49,9 @@ final class UploadSweeps implements SmartLifecycle, AutoCloseable {
 
     /** A cluster that answers has its verdict by the end of the start, unless the query is slow. */
     private static final Duration BRIEF_WAIT = Duration.ofSeconds(1);
+
+    /** An application need not have spring-jdbc. */
+    private static final String ROUTING = "org.springframework.jdbc.datasource.lookup.AbstractRoutingDataSource";
 
     private final KeplerProperties properties;
     private final ObjectProvider<KeplerCluster> clusters;
@@ -90,7 +94,7 @@ final class UploadSweeps implements SmartLifecycle, AutoCloseable {
                             + refused.getMessage(),
                     "Remove that annotation. Set kepler.uploads.NAME.path to "
                             + refused.mark().folder()
-                            + ", and kepler.uploads.NAME.keys to a query that returns all keys of the attribute. See docs/java/attachments.md",
+                            + ", and kepler.uploads.NAME.keys to a query that returns all keys of the attribute. With several databases, use a bean of the type UploadSweeper. See docs/java/attachments.md",
                     refused);
         }
     }
@@ -141,6 +145,12 @@ final class UploadSweeps implements SmartLifecycle, AutoCloseable {
         try {
             NamedBeanHolder<DataSource> database = beans.resolveNamedBean(DataSource.class);
             beans.registerDependentBean(database.getBeanName(), name + BEAN_SUFFIX);
+            if (routes(database.getBeanInstance())) {
+                throw new SetupException(
+                        problem + "the data source routes to several databases, and the query would see only one",
+                        "Replace the setting with a bean of the type UploadSweeper. Give it the pool of the primary database, or a"
+                                + " function that returns the keys of all tenants. See docs/java/uploads.md");
+            }
             return database.getBeanInstance();
         } catch (NoUniqueBeanDefinitionException several) {
             throw new SetupException(
@@ -151,6 +161,14 @@ final class UploadSweeps implements SmartLifecycle, AutoCloseable {
                     problem + "the application has no DataSource",
                     "Add spring-boot-starter-jdbc and a driver, or replace the setting with a bean of the type UploadSweeper"
                             + " that takes its keys from a function");
+        }
+    }
+
+    private static boolean routes(DataSource database) {
+        try {
+            return database.isWrapperFor(Class.forName(ROUTING, false, UploadSweeps.class.getClassLoader()));
+        } catch (ClassNotFoundException | SQLException notOfSpring) {
+            return false;
         }
     }
 

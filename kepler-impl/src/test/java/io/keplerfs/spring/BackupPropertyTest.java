@@ -84,7 +84,7 @@ class BackupPropertyTest {
         application("http://127.0.0.1:9", "key", "secret")
                 .withBean(DataSource.class, BackupPropertyTest::database)
                 .withPropertyValues("kepler.discovery=jdbc", "kepler.discovery-name=shop", "kepler.backup=none")
-                .withPropertyValues("kepler.disks=" + disks, "kepler." + property)
+                .withPropertyValues("kepler.disks=" + disks, "kepler." + property, "kepler.bind-host=127.0.0.1")
                 .run(context -> assertThat(Applications.analysis(context.getStartupFailure()))
                         .contains(message, "kepler.bind-host", "kepler.discovery-loopback"));
     }

@@ -52,6 +52,8 @@ import org.springframework.http.RequestEntity;
 import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.jdbc.datasource.DataSourceTransactionManager;
 import org.springframework.jdbc.datasource.DriverManagerDataSource;
+import org.springframework.jdbc.datasource.LazyConnectionDataSourceProxy;
+import org.springframework.jdbc.datasource.lookup.AbstractRoutingDataSource;
 import org.springframework.mock.env.MockEnvironment;
 import org.springframework.transaction.TransactionDefinition;
 import org.springframework.transaction.TransactionSystemException;
@@ -263,6 +265,26 @@ class UploadsPropertyTest {
             await().untilAsserted(() -> assertThatThrownBy(call).hasStackTraceContaining("kepler.discovery"));
             assertThat(health(context).getStatus()).isEqualTo(Status.OUT_OF_SERVICE);
         });
+    }
+
+    /** The query would see the rows of one tenant, and an erasure would take the files of the others. */
+    @Test
+    void aDataSourceThatRoutesIsRefused() {
+        AbstractRoutingDataSource routing = new AbstractRoutingDataSource() {
+            @Override
+            protected Object determineCurrentLookupKey() {
+                return "a";
+            }
+        };
+        routing.setTargetDataSources(Map.of("a", database));
+        routing.afterPropertiesSet();
+
+        Applications.inMemory()
+                .withBean(DataSource.class, () -> new LazyConnectionDataSourceProxy(routing))
+                .withPropertyValues(
+                        DOCUMENTS + "path=files/documents/", DOCUMENTS + "keys=SELECT file_key FROM document")
+                .run(context ->
+                        assertThat(context).getFailure().hasStackTraceContaining("routes to several databases"));
     }
 
     @Test
