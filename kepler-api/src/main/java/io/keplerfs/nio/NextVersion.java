@@ -189,6 +189,9 @@ record NextVersion(
     private FileInfo append(Draft draft, PutOptions options) throws IOException {
         PutOptions outsideMoves = options.withIfUnclaimed();
         synchronized (path.getFileSystem().appendTurn(path)) {
+            if (!locks.isEmpty()) {
+                return repeats().untilWon(path, () -> tryAppendUnderLock(draft, options));
+            }
             Optional<FileInfo> first = tryAppend(draft, outsideMoves);
             return first.isPresent()
                     ? first.get()
@@ -206,6 +209,22 @@ record NextVersion(
         }
     }
 
+    /** The lock is checked after the lookup, so a request that arrives late cannot follow an append of the next holder. */
+    private Optional<FileInfo> tryAppendUnderLock(Draft draft, PutOptions options) throws IOException {
+        Optional<FileInfo> current = FileTree.findFileToChange(path);
+        if (current.isEmpty() && options.onlyIfPresent()) {
+            throw gone();
+        }
+        return tryAppend(draft, ifStill(current, options));
+    }
+
+    private IOException gone() {
+        return new NoSuchFileException(
+                path.toString(),
+                null,
+                "it was moved or deleted, so nothing was appended. With CREATE, it is made anew");
+    }
+
     private Optional<FileInfo> tryAppend(Draft draft, PutOptions options) throws IOException {
         try {
             return Optional.of(write(() -> draft.appendTo(path.key(), options)));
@@ -215,10 +234,7 @@ record NextVersion(
             if (!options.onlyIfPresent()) {
                 throw missing;
             }
-            IOException gone = new NoSuchFileException(
-                    path.toString(),
-                    null,
-                    "it was moved or deleted, so nothing was appended. With CREATE, it is made anew");
+            IOException gone = gone();
             gone.initCause(missing);
             throw gone;
         }

@@ -530,6 +530,9 @@ abstract sealed class OpenFile implements Channel permits AppendingFile, Seekabl
             locks.removeAll(lost);
         }
         reload();
+        if (!region.isValid()) {
+            throw new FileSystemException(path.toString(), null, "its lock was lost while it was taken. Lock it again");
+        }
         become(Event.LOCK);
         locks.add(region);
     }

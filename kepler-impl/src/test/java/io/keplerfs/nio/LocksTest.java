@@ -1,6 +1,7 @@
 package io.keplerfs.nio;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
+import static java.nio.file.StandardOpenOption.APPEND;
 import static java.nio.file.StandardOpenOption.CREATE;
 import static java.nio.file.StandardOpenOption.READ;
 import static java.nio.file.StandardOpenOption.WRITE;
@@ -21,7 +22,9 @@ import java.nio.channels.OverlappingFileLockException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -39,6 +42,45 @@ class LocksTest {
 
     private static FileChannel open(Bucket bucket, Environment process) throws IOException {
         return FileChannel.open(new BucketFileSystem("", bucket, process).getPath("a"), CREATE, READ, WRITE);
+    }
+
+    /** A process that stalls before this call, until another one has taken its lock and appended to the file. */
+    private FileChannel appenderOvertakenBefore(String method, Bucket bucket, AtomicBoolean isArmed)
+            throws IOException {
+        Intercepted stall = (name, arguments, call) -> {
+            if (name.equals(method) && List.of(arguments).contains("a") && isArmed.getAndSet(false)) {
+                try (FileChannel next =
+                        FileChannel.open(new BucketFileSystem("", bucket, second).getPath("a"), APPEND)) {
+                    next.lock();
+                    next.write(UTF_8.encode("theirs"));
+                }
+            }
+            return call.run();
+        };
+        bucket.put("a", "old ".getBytes(UTF_8));
+        return FileChannel.open(new BucketFileSystem("", stall.wrap(bucket), first).getPath("a"), CREATE, APPEND);
+    }
+
+    @Test
+    void anAppendDoesNotFollowThatOfTheNextHolder() throws IOException {
+        Bucket bucket = TestFiles.create(FILES.node.cluster(), "journal", 0);
+        FileChannel stalled = appenderOvertakenBefore("append", bucket, new AtomicBoolean(true));
+        stalled.lock();
+        stalled.write(UTF_8.encode("mine"));
+
+        assertThatThrownBy(stalled::close).hasMessageContaining("its lock is lost");
+        assertThat(bucket.get("a")).asString(UTF_8).isEqualTo("old theirs");
+    }
+
+    @Test
+    void aLockThatIsLostWhileItIsTakenIsNotReturned() throws IOException {
+        Bucket bucket = TestFiles.create(FILES.node.cluster(), "nightly", 0);
+        AtomicBoolean isArmed = new AtomicBoolean();
+        try (FileChannel stalled = appenderOvertakenBefore("find", bucket, isArmed)) {
+            isArmed.set(true);
+
+            assertThatThrownBy(stalled::tryLock).hasMessageContaining("its lock was lost");
+        }
     }
 
     @Test
