@@ -116,8 +116,10 @@ final class HistoryMerge {
         } else if (current.absent() || (isFormer && !written.descendsFrom(current.id()))) {
             return List.of();
         }
-        return List.of(List.of(
-                new StoredVersion(written.id(), true, Manifest.marker(written.id(), Manifest.writtenOf(written)))));
+        return List.of(List.of(new StoredVersion(
+                written.id(),
+                true,
+                Manifest.marker(written.id(), Manifest.writtenOf(written)).withToken(Manifest.tokenOf(written)))));
     }
 
     /** Each page alone, and the versions between them in runs that fit into one commit. */
@@ -342,7 +344,7 @@ final class HistoryMerge {
                     if (doubt.concerns(version, current)) {
                         throw new UnavailableException("these versions may have been merged and removed meanwhile");
                     }
-                    int at = placeOf(version, before, merged);
+                    int at = placeOf(version, before, merged, current);
                     boolean versioned = version.versioned() || history.hasUnversioned();
                     merged = merged.replace(at, at, List.of(new StoredVersion(version.id(), versioned, manifest)));
                 }
@@ -351,16 +353,16 @@ final class HistoryMerge {
             return merged;
         }
 
-        private int placeOf(StoredVersion version, Optional<VersionId> before, History history) {
+        private int placeOf(StoredVersion version, Optional<VersionId> before, History history, RegisterValue current) {
             int end = history.items().size();
             if (before.isPresent()) {
                 return placeBehind(before.get(), history);
             }
-            return history.newest().filter(own -> wins(own, version)).isPresent() ? end : 0;
+            return history.newest().filter(own -> wins(own, version, current)).isPresent() ? end : 0;
         }
 
         /** In a merge, the higher fencing token wins, and a delete from before it does not count for a file of the other cluster. */
-        private boolean wins(StoredVersion own, StoredVersion arriving) {
+        private boolean wins(StoredVersion own, StoredVersion arriving, RegisterValue current) {
             WriteTime time = own.manifest().written();
             boolean isLater = time.compareWith(arriving.manifest().written()) > 0;
             if (doubt.mergedMillis().isEmpty()) {
@@ -372,7 +374,8 @@ final class HistoryMerge {
             if (byToken != 0) {
                 return byToken > 0;
             } else if (own.isMarker() == arriving.isMarker()
-                    || time.isOfMerge()
+                    || (time.isOfMerge()
+                            && current.writtenMillis() >= doubt.mergedMillis().getAsLong())
                     || doubt.written().descendsFrom(own.id())) {
                 return isLater;
             }

@@ -21,6 +21,7 @@ import io.keplerfs.sim.whole.SimExpiry;
 import io.keplerfs.sim.whole.SimThreads;
 import io.keplerfs.sim.whole.WholeNode;
 import io.keplerfs.sim.whole.World;
+import io.keplerfs.values.VersionId;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -138,6 +139,29 @@ class VersionMergeTest {
     }
 
     @Test
+    void aFileOfAnEarlierMergeIsNotHiddenByADeleteInTheNextCluster() {
+        ClustersApart three = new ClustersApart(1, List.of(3, 1, 1));
+        List<WholeNode> heads =
+                three.clusters.stream().map(nodes -> nodes.get(0)).toList();
+        heads.forEach(node ->
+                three.await(node.cluster().changeBucketAsync(World.BUCKET, now -> now.withVersioning(Versioning.ON))));
+        three.put(heads.get(0), "other", "of the largest cluster");
+        three.put(heads.get(1), "a", "stays");
+        three.pass(Duration.ofSeconds(1));
+        three.put(heads.get(2), "a", "deleted");
+        three.await(ClustersApart.files(heads.get(2)).deleteAsync("a"));
+        heads.get(2).crash();
+        three.meet();
+        three.awaitOne(three.nodes.subList(0, 4));
+
+        heads.get(2).start();
+        three.meet();
+        three.awaitOne(three.nodes);
+
+        assertThat(three.read(heads.get(0), "a")).isEqualTo("stays");
+    }
+
+    @Test
     void aFileThatLosesInTheMergeIsAnOldVersionOnlyFromThenOn() {
         keepVersions();
         put(small, "large wins", "loses", Notes.NONE);
@@ -178,10 +202,17 @@ class VersionMergeTest {
                         && small.ownership().current().has(small.id()),
                 Duration.ofMinutes(10));
 
-        Optional<Throwable> failure = apart.world.failureOf(
-                ClustersApart.files(small).versions().deleteAsync("a", later.version(), DeleteOptions.defaults()));
+        VersionId id = VersionId.notBefore(small.clusterMillis(), 1);
+        DeleteOptions once = DeleteOptions.defaults().withVersion(id);
+        Optional<Throwable> failure =
+                apart.world.failureOf(ClustersApart.files(small).versions().deleteAsync("a", later.version(), once));
 
         assertThat(failure).get().asString().contains("have yet to arrive");
+
+        apart.awaitOne(apart.nodes);
+        assertThat(apart.await(
+                        ClustersApart.files(small).versions().deleteAsync("a", later.version(), once.retryOf(id))))
+                .isPresent();
     }
 
     @Test
