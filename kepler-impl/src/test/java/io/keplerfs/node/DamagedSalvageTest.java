@@ -35,7 +35,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** Damages meta.db in many places and tests that all readable files are still found. */
 @Tag("long")
@@ -159,8 +159,9 @@ class DamagedSalvageTest {
     }
 
     @ParameterizedTest
-    @ValueSource(ints = {5, 8})
-    void aBackupFromBeforeTheOldestTombstoneBringsNoDeletedFileBack(int days) throws IOException {
+    @CsvSource({"5, backup.db", "8, backup.db", "8, only-log"})
+    void aSourceFromBeforeTheOldestTombstoneBringsNoDeletedFileBack(int days, String old) throws IOException {
+        Files.delete(copyOf(whole, "only-log").resolve("meta.db"));
         try (DiskStore store = open(whole, "solo")) {
             store.write(tables -> {
                         long later = System.currentTimeMillis()
@@ -177,7 +178,7 @@ class DamagedSalvageTest {
                     .join();
         }
 
-        try (Salvage salvage = Salvage.open(List.of(home.resolve("backup.db"), whole))) {
+        try (Salvage salvage = Salvage.open(List.of(home.resolve(old), whole))) {
             if (days == 5) {
                 assertThat(salvage.summary().unreadable())
                         .as("no tombstone is removed so soon")
@@ -186,7 +187,7 @@ class DamagedSalvageTest {
                 assertThat(salvage.summary().unreadable())
                         .singleElement()
                         .asString()
-                        .contains("1 files", "backup.db");
+                        .contains("1 files", old);
                 expected.remove("file-0");
             }
             assertThat(read(salvage)).isEqualTo(expected);

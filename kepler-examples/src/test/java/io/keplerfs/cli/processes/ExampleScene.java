@@ -164,8 +164,10 @@ final class ExampleScene implements AutoCloseable {
     private void loseTheCluster() throws Exception {
         nodes.awaitHealthy();
         Path home = shell.directory();
-        NodeAdmin.of(nodes.a())
-                .backup(Files.createDirectory(home.resolve("backup")).resolve("node-a.db"));
+        Path backup = Files.createDirectory(home.resolve("backup"));
+        for (String label : List.of("node-a", "node-b", "node-c")) {
+            NodeAdmin.of(nodes.node(label)).backup(backup.resolve(label + ".db"));
+        }
         nodes.close();
         shell.run("cp -a data/node-a/chunks backup/ && cp -a data copy && rm data/node-c/meta.db*", () -> null);
         nodes.start("node-a", options -> options.dataDirectory(home.resolve("new")));

@@ -338,7 +338,7 @@ final class TwinCheck {
         verdict = Optional.of("this node stays out, because a node with the same node id " + self + " is alive at "
                 + original.host() + ":" + original.transferPort()
                 + ". One data directory is a copy of the other. Stop this node. "
-                + "To try a restore, use 'kepler rebuild --drill NEW_DIR COPIED_DIR'. To replace the other node, stop that and restart this one"
+                + "To try a restore, use 'kepler rebuild --drill NEW_DIR COPIED_DIR' with the copies of all nodes. To replace the other node, stop that and restart this one"
                 + (copies.contains(original)
                         ? ". To add this node as a member, start it with an empty data directory"
                         : ""));

@@ -144,8 +144,7 @@ final class DirectorySalvage implements Salvage {
             fastWrites.clear();
             chooseSetAside(registers);
         } else {
-            List<OfflineDirectory> outdated =
-                    sources.stream().filter(ages::isOutdated).toList();
+            List<OfflineDirectory> outdated = ages.outdated(SourceCoverage.newestView(newest));
             dropFilesOnlyOf(outdated, List.of(newest.values(), fastWrites.values()));
             noteMissingNodes(outdated);
             sources.forEach(DirectorySalvage::noteSetAside);

@@ -22,14 +22,18 @@ record SourceCoverage(int owners, int copies, int sources) {
     /** Empty if the sources have voted on no view, like those of a cluster that never had a second node. */
     static Optional<SourceCoverage> of(
             Map<RegisterKey, RegisterCopies> registers, List<Optional<NodeId>> nodesOfSources) {
-        return registers.values().stream()
-                .filter(copies -> copies.key().bucket().equals(OwnerLookup.VIEW_BUCKET))
-                .flatMap(copies -> copies.view().stream())
-                .max(Comparator.comparingLong(View::epoch))
+        return newestView(registers)
                 .map(view -> new SourceCoverage(
                         view.owners().size(),
                         Math.min(view.replication(), view.owners().size()),
                         ownersAmong(nodesOfSources, view)));
+    }
+
+    static Optional<View> newestView(Map<RegisterKey, RegisterCopies> registers) {
+        return registers.values().stream()
+                .filter(copies -> copies.key().bucket().equals(OwnerLookup.VIEW_BUCKET))
+                .flatMap(copies -> copies.view().stream())
+                .max(Comparator.comparingLong(View::epoch));
     }
 
     /** A source that does not name its node may be of any. */

@@ -29,6 +29,7 @@ public final class SimulatedSalvage {
                         appliesSettings,
                         false,
                         Replacement.NEVER,
+                        file -> false,
                         clock,
                         listener,
                         losses)
