@@ -387,6 +387,23 @@ class FoundingTest {
     }
 
     @Test
+    void aNodeWithoutSeedsFoundsTheClusterOfThreeThatNameOnlyIt() {
+        SimLoop loop = new SimLoop(1);
+        SimNetwork network = new SimNetwork(loop, Weather.FINE);
+        Founder one =
+                new Founder(loop, network, 1, new ClusterFounding.Rules(List.of(), List::of, 3, Optional.empty()));
+        for (int number = 2; number <= 3; number++) {
+            Founder other = new Founder(loop, network, number, rules("one:1", 3, seed(1)));
+            one.tell(other);
+            other.tell(one);
+        }
+
+        loop.runUntil(() -> false, Duration.ofSeconds(5));
+
+        assertThat(one.views.ownership()).isPresent();
+    }
+
+    @Test
     void aNameWithOnlyTheAddressOfThisNodeMayGetOthers() {
         SimLoop loop = new SimLoop(1);
         SimNetwork network = new SimNetwork(loop, Weather.FINE);

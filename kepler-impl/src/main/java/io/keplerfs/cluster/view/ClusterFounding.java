@@ -388,12 +388,12 @@ public final class ClusterFounding implements ClusterEntry {
     }
 
     private boolean isElected(List<Membership.Seed> seeds) {
-        return vote.votes() >= expectedNodes(seeds) && (!needsMajority() || vote.hasMajorityOf(seeds));
+        return vote.votes() >= expectedNodes(seeds) && (!needsMajority(seeds) || vote.hasMajorityOf(seeds));
     }
 
     /** Among many seeds, the usual number could meet twice, or consist of nodes that are no seeds. A registry also lists dead nodes. */
-    private boolean needsMajority() {
-        return (rules.expectedNodes() == 0 || rules.expectedNodes() >= USUAL_NODES)
+    private boolean needsMajority(List<Membership.Seed> seeds) {
+        return (rules.expectedNodes() == 0 || (rules.expectedNodes() >= USUAL_NODES && !seeds.isEmpty()))
                 && rules.registry().isEmpty();
     }
 
@@ -406,7 +406,7 @@ public final class ClusterFounding implements ClusterEntry {
                             ? ". If you run fewer, set EXPECTED_NODES (expectedNodes)"
                             : "");
         }
-        return needsMajority() && 2 * answering <= seeds.size()
+        return needsMajority(seeds) && 2 * answering <= seeds.size()
                 ? "waiting for a majority of the " + seeds.size() + " seeds to found the cluster"
                 : "all " + all + " nodes have met, and one of them is about to found the cluster";
     }
