@@ -141,6 +141,11 @@ public abstract class ForwardingStore implements Store {
     }
 
     @Override
+    public long quarantinedChunks() {
+        return delegate.quarantinedChunks();
+    }
+
+    @Override
     public boolean awaitsRepair() {
         return delegate.awaitsRepair();
     }

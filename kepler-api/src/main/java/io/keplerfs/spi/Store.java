@@ -223,6 +223,11 @@ public interface Store extends AutoCloseable {
         return 0;
     }
 
+    /** How many chunks have gone to the quarantine since the start. Cheap. */
+    default long quarantinedChunks() {
+        return 0;
+    }
+
     /** Whether the store has met damage that {@link #damagedRegisters} has yet to find repaired. Cheap. */
     default boolean awaitsRepair() {
         return false;

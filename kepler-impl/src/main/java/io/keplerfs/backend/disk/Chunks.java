@@ -75,6 +75,7 @@ final class Chunks {
     private final ChunkLocks locks = new ChunkLocks();
     private final AtomicLong liveChunks = new AtomicLong();
     private final AtomicLong liveBytes = new AtomicLong();
+    private final AtomicLong quarantined = new AtomicLong();
     /** The number of {@link MetadataDatabase#damagedRows} when they were last replaced. */
     private final AtomicLong handledDamage = new AtomicLong();
 
@@ -360,10 +361,15 @@ final class Chunks {
         }
     }
 
+    long quarantined() {
+        return quarantined.get();
+    }
+
     private void quarantine(ChunkId id, String reason) throws IOException {
         refuseIfEmptied();
         int size = row(id, State.LIVE).map(ChunkRow::sizeBytes).orElse(0);
         if (metadata.writeNow(transaction -> transaction.quarantine(id))) {
+            quarantined.incrementAndGet();
             count(-1, size);
             countCompression();
         }

@@ -65,6 +65,7 @@ class DamagedChunkTest {
                 .isInstanceOf(MissingChunkException.class)
                 .hasMessageContaining(reason);
         assertThat(state()).isEqualTo(State.QUARANTINE);
+        assertThat(store.quarantinedChunks()).isOne();
         assertThat(store.usage().chunks()).isZero();
         assertThat(store.usage().chunkBytes()).isZero();
         assertThat(fileOf(root, id)).doesNotExist();

@@ -42,6 +42,7 @@ import java.util.Random;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 import java.util.stream.IntStream;
@@ -211,18 +212,28 @@ class MissingDataStoriesTest {
         start(3);
         putFiles(2);
         node(0).crash();
-        node(0).storeWrapper = CountingQuarantine::new;
+        AtomicLong quarantined = new AtomicLong();
+        node(0).storeWrapper = disk -> new ForwardingStore(disk) {
+            @Override
+            public long quarantinedChunks() {
+                return quarantined.get();
+            }
+        };
         node(0).start();
         within(Duration.ofMinutes(5), () -> obstacle(1).isEmpty());
-        ChunkId chunk = firstChunk(content(0, 3));
-        assertThat(node(0).diskContent.rot(chunk, 0)).isPresent();
-        assertThat(world.failureOf(node(0).store().readChunk(chunk, 0, ByteBuffer.allocate(0), true)))
-                .isPresent();
 
-        within(Duration.ofMinutes(5), () -> obstacle(1).isEmpty());
+        for (int file = 0; file < 2; file++) {
+            ChunkId chunk = firstChunk(content(file, 3));
+            assertThat(node(0).diskContent.rot(chunk, 0)).isPresent();
+            assertThat(world.failureOf(node(0).store().readChunk(chunk, 0, ByteBuffer.allocate(0), true)))
+                    .isPresent();
+            quarantined.incrementAndGet();
 
-        assertThat(world.failureOf(node(0).store().readChunk(chunk, 0, ByteBuffer.allocate(0), true)))
-                .isEmpty();
+            within(Duration.ofMinutes(5), () -> obstacle(1).isEmpty());
+
+            assertThat(world.failureOf(node(0).store().readChunk(chunk, 0, ByteBuffer.allocate(0), true)))
+                    .isEmpty();
+        }
     }
 
     @ParameterizedTest
