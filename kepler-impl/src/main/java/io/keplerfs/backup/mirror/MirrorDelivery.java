@@ -556,6 +556,10 @@ public final class MirrorDelivery implements Delivery {
     public void cursorExpired(boolean isOnlyOld, String why) throws IOException {
         if (!isOnlyOld) {
             throw guard.doubt(why);
+        } else if (beforeExactPass != null) {
+            // The follower begins a pass over all files by itself.
+            beforeExactPass.setExact(true);
+            beforeExactPass = null;
         }
     }
 

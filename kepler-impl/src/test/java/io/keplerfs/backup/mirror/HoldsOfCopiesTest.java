@@ -134,6 +134,15 @@ class HoldsOfCopiesTest {
         assertThat(position.timesForgotten).isOne();
         assertThat(position.isExact).isTrue();
         assertThat(mirror.admitWriters(List.of())).isTrue();
+
+        position.isAtStart = false;
+        position.isExact = false;
+        MirrorDelivery late = two.begin(two.source, MirrorOptions.defaults(), two.site, 3, position);
+        late.cursorExpired(true, "too old");
+        assertThat(late.admitWriters(List.of()))
+                .as("the pass after an expired cursor is exact")
+                .isTrue();
+        assertThat(position.isExact).isTrue();
     }
 
     /** The mirror of a writer who waits does not learn whether the write was a delete, or was refused. */
