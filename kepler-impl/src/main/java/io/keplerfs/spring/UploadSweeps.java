@@ -145,9 +145,10 @@ final class UploadSweeps implements SmartLifecycle, AutoCloseable {
         try {
             NamedBeanHolder<DataSource> database = beans.resolveNamedBean(DataSource.class);
             beans.registerDependentBean(database.getBeanName(), name + BEAN_SUFFIX);
-            if (routes(database.getBeanInstance())) {
+            if (mayRoute(database.getBeanInstance())) {
                 throw new SetupException(
-                        problem + "the data source routes to several databases, and the query would see only one",
+                        problem
+                                + "the data source routes to several databases, or does not tell whether it does. The query would see only one",
                         "Replace the setting with a bean of the type UploadSweeper. Give it the pool of the primary database, or a"
                                 + " function that returns the keys of all tenants. See docs/java/uploads.md");
             }
@@ -164,11 +165,13 @@ final class UploadSweeps implements SmartLifecycle, AutoCloseable {
         }
     }
 
-    private static boolean routes(DataSource database) {
+    private static boolean mayRoute(DataSource database) {
         try {
             return database.isWrapperFor(Class.forName(ROUTING, false, UploadSweeps.class.getClassLoader()));
-        } catch (ClassNotFoundException | SQLException notOfSpring) {
+        } catch (ClassNotFoundException withoutSpringJdbc) {
             return false;
+        } catch (SQLException unknown) {
+            return true;
         }
     }
 
