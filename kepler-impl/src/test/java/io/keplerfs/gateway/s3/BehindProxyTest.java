@@ -181,10 +181,11 @@ class BehindProxyTest {
                     .toList();
 
             assertThat(statuses.apply(new String[0])).containsExactly(200, 200, 403, 200);
-            assertThat(statuses.apply(new String[] {"X-Forwarded-For", "192.0.2.1"}))
-                    .containsExactly(403, 403, 403, 200);
-            assertThat(statuses.apply(new String[] {"Forwarded", "for=192.0.2.1"}))
-                    .containsExactly(403, 403, 403, 200);
+            for (String header : List.of("X-Forwarded-For", "Forwarded", "X-Real-IP", "X-Forwarded-Host")) {
+                assertThat(statuses.apply(new String[] {header, "192.0.2.1"}))
+                        .as(header)
+                        .containsExactly(403, 403, 403, 200);
+            }
         }
     }
 

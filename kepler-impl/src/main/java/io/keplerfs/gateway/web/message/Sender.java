@@ -10,7 +10,7 @@ import java.util.Optional;
  * @param tls whether the client speaks TLS
  * @param host the name that the client has called, perhaps with a port. Empty if it has named none
  * @param hidden whether a trusted proxy has passed the request on without the address of the client
- * @param isDoubtful whether a peer that is not trusted has named another client. The address may then be that of the client or of a proxy
+ * @param isDoubtful whether a peer that is not trusted has sent the headers of a proxy. The address may then be that of the client or of a proxy
  */
 public record Sender(InetAddress address, boolean tls, String host, boolean hidden, boolean isDoubtful) {
     public Sender(InetAddress address, boolean tls, String host) {

@@ -50,11 +50,12 @@ public record TrustedProxies(List<AddressRange> ranges) {
 
     /** @param peer the other end of the connection */
     public Sender senderOf(Sender peer, HttpHeaders headers) {
+        boolean isForwarded = HEADERS.stream().anyMatch(headers::contains);
         if (!trusts(peer.address())) {
-            return headers.contains(FOR) || headers.contains("Forwarded")
+            return isForwarded || headers.contains("X-Real-IP")
                     ? new Sender(peer.address(), peer.tls(), peer.host(), false, true)
                     : peer;
-        } else if (HEADERS.stream().noneMatch(headers::contains)) {
+        } else if (!isForwarded) {
             return peer;
         }
         IntFunction<Hop> hops = headers.contains(FOR) || headers.contains(PROTO) || !headers.contains("Forwarded")
