@@ -41,6 +41,7 @@ public abstract class StoreContract
             "restoreDamaged",
             "replaceDamaged",
             "damagedRows",
+            "quarantinedChunks",
             "awaitsRepair");
 
     /** As after a weekend in which the cluster was stopped. */

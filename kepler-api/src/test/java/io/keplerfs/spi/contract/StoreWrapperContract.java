@@ -69,6 +69,7 @@ public abstract class StoreWrapperContract extends StoreContract {
         done(store().restoreDamaged(row.key(), row.accepted(), row.value()));
         done(store().replaceDamaged(row));
         assertThat(store().damagedRows()).isZero();
+        assertThat(store().quarantinedChunks()).isZero();
         assertThat(store().awaitsRepair()).isFalse();
         store().close();
 

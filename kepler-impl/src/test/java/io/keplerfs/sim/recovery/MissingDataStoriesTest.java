@@ -42,7 +42,6 @@ import java.util.Random;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 import java.util.stream.IntStream;
@@ -211,15 +210,6 @@ class MissingDataStoriesTest {
     void aClusterIsNotRedundantWhileAnOwnerHasANeededChunkInQuarantine() {
         start(3);
         putFiles(2);
-        node(0).crash();
-        AtomicLong quarantined = new AtomicLong();
-        node(0).storeWrapper = disk -> new ForwardingStore(disk) {
-            @Override
-            public long quarantinedChunks() {
-                return quarantined.get();
-            }
-        };
-        node(0).start();
         within(Duration.ofMinutes(5), () -> obstacle(1).isEmpty());
 
         for (int file = 0; file < 2; file++) {
@@ -227,7 +217,6 @@ class MissingDataStoriesTest {
             assertThat(node(0).diskContent.rot(chunk, 0)).isPresent();
             assertThat(world.failureOf(node(0).store().readChunk(chunk, 0, ByteBuffer.allocate(0), true)))
                     .isPresent();
-            quarantined.incrementAndGet();
 
             within(Duration.ofMinutes(5), () -> obstacle(1).isEmpty());
 

@@ -73,6 +73,7 @@ public final class SimDisk implements Store {
     private @Nullable String failed;
     private boolean crashed;
     private boolean starting = true;
+    private long quarantinedChunks;
 
     SimDisk(World world, SimProcess process, NodeId node, DiskContent diskContent, DiskFaults diskFaults) {
         this.world = world;
@@ -391,9 +392,15 @@ public final class SimDisk implements Store {
                     return true;
                 })
                 .whenComplete((moved, failure) -> {
+                    quarantinedChunks++;
                     dropFiles(List.of(id));
                     done.completeExceptionally(new MissingChunkException(id, "its copy here was quarantined"));
                 });
+    }
+
+    @Override
+    public long quarantinedChunks() {
+        return quarantinedChunks;
     }
 
     /** Removes these files, except those that are live again. */
