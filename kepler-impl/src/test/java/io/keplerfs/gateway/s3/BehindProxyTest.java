@@ -27,6 +27,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.slf4j.LoggerFactory;
 
 /** The test plays the proxy. */
@@ -152,6 +153,7 @@ class BehindProxyTest {
                                     new String[] {"X-Forwarded-Proto", "http", "X-Forwarded-For", "unknown"},
                                     new String[] {"X-Forwarded-For", "unknown, 127.0.0.1"},
                                     new String[] {"X-Forwarded-Host", "files.example"},
+                                    new String[] {"X-Real-IP", "192.0.2.1"},
                                     new String[] {"Forwarded", "for=_hidden;proto=http"})
                             .map(statuses))
                     .containsOnly(List.of(403, 403, 400));
@@ -163,9 +165,10 @@ class BehindProxyTest {
         }
     }
 
-    @Test
-    void aProxyThatIsNotTrustedLendsItsAddressToNobody() throws Exception {
-        try (RealGateways cluster = behind("10.0.0.0/8")) {
+    @ParameterizedTest
+    @ValueSource(strings = {"10.0.0.0/8", "127.0.0.1"})
+    void aClientWhoseAddressIsUnknownMeetsEveryDenialAndNoGrant(String trusted) throws Exception {
+        try (RealGateways cluster = behind(trusted)) {
             S3Client s3 = appOf(cluster);
             s3.put("open").send().isOk();
             s3.put("open?policy").body("""
@@ -182,7 +185,7 @@ class BehindProxyTest {
 
             assertThat(statuses.apply(new String[0])).containsExactly(200, 200, 403, 200);
             for (String header : List.of("X-Forwarded-For", "Forwarded", "X-Real-IP", "X-Forwarded-Host")) {
-                assertThat(statuses.apply(new String[] {header, "192.0.2.1"}))
+                assertThat(statuses.apply(new String[] {header, "unknown"}))
                         .as(header)
                         .containsExactly(403, 403, 403, 200);
             }

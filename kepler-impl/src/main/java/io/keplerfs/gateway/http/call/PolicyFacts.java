@@ -65,7 +65,7 @@ record PolicyFacts(
     public boolean isUnknown(ConditionKey key) {
         return key.kind() == ConditionKey.Kind.EXISTING_TAG
                 || (key.kind() == ConditionKey.Kind.SOURCE_ADDRESS
-                        && exchange.sender().isDoubtful())
+                        && exchange.sender().hasUnknownAddress())
                 || (key.kind() == ConditionKey.Kind.LIST_PARAMETER && listing.isEmpty());
     }
 }

@@ -112,7 +112,7 @@ record RequestFacts(
     @Override
     public boolean isUnknown(ConditionKey key) {
         if (key.kind() == ConditionKey.Kind.SOURCE_ADDRESS) {
-            return request.sender().isDoubtful();
+            return request.sender().hasUnknownAddress();
         }
         return key.kind() == ConditionKey.Kind.EXISTING_TAG
                 && switch (operation) {

@@ -22,6 +22,11 @@ public record Sender(InetAddress address, boolean tls, String host, boolean hidd
         return hidden ? Optional.empty() : Optional.of(address);
     }
 
+    /** Whether a condition on the address must count against the client. */
+    public boolean hasUnknownAddress() {
+        return hidden || isDoubtful;
+    }
+
     /** Whether the client is known to have a loopback address. */
     public boolean isLoopback() {
         return !hidden && address.isLoopbackAddress();

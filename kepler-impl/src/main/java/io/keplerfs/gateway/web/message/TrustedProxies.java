@@ -31,7 +31,8 @@ public record TrustedProxies(List<AddressRange> ranges) {
     private static final String PROTO = "X-Forwarded-Proto";
     private static final String FORWARDED_HOST = "X-Forwarded-Host";
     private static final String FORWARDED_PORT = "X-Forwarded-Port";
-    private static final List<String> HEADERS = List.of(FOR, PROTO, FORWARDED_HOST, FORWARDED_PORT, "Forwarded");
+    private static final List<String> HEADERS =
+            List.of(FOR, PROTO, FORWARDED_HOST, FORWARDED_PORT, "Forwarded", "X-Real-IP");
     private static final Pattern WITH_PORT = Pattern.compile("\\[(.+)](?::[\\w.-]+)?|([^:]+):[\\w.-]+");
     private static final Pattern HOST = Pattern.compile("([\\w.-]{1,255}|\\[[0-9a-fA-F:.]{2,45}])(:[0-9]{1,5})?");
     private static final Pattern PORT = Pattern.compile("[0-9]{1,5}");
@@ -50,13 +51,10 @@ public record TrustedProxies(List<AddressRange> ranges) {
 
     /** @param peer the other end of the connection */
     public Sender senderOf(Sender peer, HttpHeaders headers) {
-        boolean isForwarded = HEADERS.stream().anyMatch(headers::contains);
-        if (!trusts(peer.address())) {
-            return isForwarded || headers.contains("X-Real-IP")
-                    ? new Sender(peer.address(), peer.tls(), peer.host(), false, true)
-                    : peer;
-        } else if (!isForwarded) {
+        if (HEADERS.stream().noneMatch(headers::contains)) {
             return peer;
+        } else if (!trusts(peer.address())) {
+            return new Sender(peer.address(), peer.tls(), peer.host(), false, true);
         }
         IntFunction<Hop> hops = headers.contains(FOR) || headers.contains(PROTO) || !headers.contains("Forwarded")
                 ? inSeparateHeaders(headers)
