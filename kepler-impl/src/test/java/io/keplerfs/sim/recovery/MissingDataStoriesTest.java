@@ -210,6 +210,9 @@ class MissingDataStoriesTest {
     void aClusterIsNotRedundantWhileAnOwnerHasANeededChunkInQuarantine() {
         start(3);
         putFiles(2);
+        node(0).crash();
+        node(0).storeWrapper = CountingQuarantine::new;
+        node(0).start();
         within(Duration.ofMinutes(5), () -> obstacle(1).isEmpty());
 
         for (int file = 0; file < 2; file++) {
