@@ -171,7 +171,11 @@ public final class HeaderFuzz {
 
     private static void checkForwarding(String name, String value) {
         HttpHeaders headers = new DefaultHttpHeaders().add(name, value);
-        require(PROXIES.senderOf(STRANGER, headers).equals(STRANGER), "only a trusted proxy is believed");
+        Sender untrusted = PROXIES.senderOf(STRANGER, headers);
+        require(
+                new Sender(untrusted.address(), untrusted.tls(), untrusted.host()).equals(STRANGER)
+                        && !untrusted.hidden(),
+                "only a trusted proxy is believed");
         require(HOST.matcher(PROXIES.senderOf(PROXY, headers).host()).matches(), "a host can stand in a link");
 
         String client = STRANGER.address().getHostAddress();
