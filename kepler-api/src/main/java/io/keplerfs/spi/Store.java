@@ -40,7 +40,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <p><b>Your own store</b> must accept direct buffers. To have damaged metadata repaired, implement {@code damagedRegisters}, {@code
  * restoreDamaged}, {@code replaceDamaged} and {@code awaitsRepair}. To keep older releases out, implement {@code markFormatLevel}.
- * A store with a quarantine must count in {@code quarantinedChunks}. To have chunks compressed, implement {@code compression}, {@code chunksToCompress} and {@code compress}.
+ * A store with a quarantine must implement {@code quarantinedChunks} and {@code Snapshot.damagedChunks}.
+ * To have chunks compressed, implement {@code compression}, {@code chunksToCompress} and {@code compress}.
  */
 public interface Store extends AutoCloseable {
     /** Number of parts for {@link #reconcile}, by the first byte of a chunk's hash. */

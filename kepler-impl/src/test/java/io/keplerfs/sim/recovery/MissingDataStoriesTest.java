@@ -228,6 +228,24 @@ class MissingDataStoriesTest {
         }
     }
 
+    @Test
+    void damageThatWasRepairedLongAgoRaisesNoAlarm() {
+        start(3);
+        putFiles(1);
+        node(0).crash();
+        node(0).storeWrapper = CountingQuarantine::new;
+        node(0).start();
+        within(Duration.ofMinutes(5), () -> obstacle(1).isEmpty());
+        ChunkId chunk = firstChunk(content(0, 3));
+        assertThat(node(0).diskContent.rot(chunk, 0)).isPresent();
+        assertThat(world.failureOf(node(0).store().readChunk(chunk, 0, ByteBuffer.allocate(0), true)))
+                .isPresent();
+
+        world.pass(Duration.ofMinutes(15));
+
+        assertThat(obstacle(1)).isEmpty();
+    }
+
     @ParameterizedTest
     @ValueSource(booleans = {true, false})
     void aLargeFileIsReportedIfItLosesAnIndexChunkOrAChunkThatOneLists(boolean losesIndex) {
