@@ -204,7 +204,7 @@ class RequestsTest {
         gateways.cluster.deleteBucket("reports");
 
         assertThat(request(gateways.a()).getRequestLine()).isEqualTo("PUT /v1/buckets/reports HTTP/1.1");
-        assertThat(request(gateways.a()).getRequestLine()).isEqualTo("GET /v1/buckets HTTP/1.1");
+        assertThat(request(gateways.a()).getRequestLine()).isEqualTo("GET /v1/buckets?prefix=&limit=1000 HTTP/1.1");
         assertThat(request(gateways.a()).getRequestLine()).isEqualTo("DELETE /v1/buckets/reports HTTP/1.1");
     }
 
