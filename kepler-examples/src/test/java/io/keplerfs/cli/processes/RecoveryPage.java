@@ -135,7 +135,7 @@ final class RecoveryPage implements AutoCloseable {
 
     static String shell(Path home, String line, Map<String, String> variables)
             throws IOException, InterruptedException {
-        String command = line.replaceFirst("^kepler ", "exec \"\\$@\" ");
+        String command = line.replaceFirst("^kepler ", (line.contains(" && ") ? "" : "exec ") + "\"\\$@\" ");
         List<String> words = new ArrayList<>(List.of("sh", "-c", command, "sh"));
         words.addAll(Daemon.keplerCommand());
         Path log = Files.createTempFile(home, "command", ".log");
