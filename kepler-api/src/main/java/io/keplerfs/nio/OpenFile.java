@@ -6,6 +6,7 @@ import io.keplerfs.KeplerException;
 import io.keplerfs.NotFoundException;
 import io.keplerfs.PreconditionFailedException;
 import io.keplerfs.PutOptions;
+import io.keplerfs.UnavailableException;
 import io.keplerfs.nio.OpenFileState.Event;
 import io.keplerfs.nio.content.Draft;
 import io.keplerfs.nio.content.StoredSize;
@@ -531,7 +532,7 @@ abstract sealed class OpenFile implements Channel permits AppendingFile, Seekabl
         }
         reload();
         if (!region.isValid()) {
-            throw new FileSystemException(path.toString(), null, "its lock was lost while it was taken. Lock it again");
+            throw new UnavailableException(path + ": its lock was lost while it was taken. Lock it again");
         }
         become(Event.LOCK);
         locks.add(region);
