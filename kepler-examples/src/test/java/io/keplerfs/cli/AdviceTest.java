@@ -116,6 +116,11 @@ class AdviceTest {
 
     /** @param values for the placeholders in the command */
     private void follow(Terminal terminal, String beginning, Callable<String> text, Map<String, Object> values) {
+        follow(terminal, beginning, text, values, 0);
+    }
+
+    private void follow(
+            Terminal terminal, String beginning, Callable<String> text, Map<String, Object> values, int exitCode) {
         Pattern advice = Pattern.compile(
                 "'kepler (" + beginning + "[^']*)'|: kepler (" + beginning + ".*?)(?: \\(status .*)?$",
                 Pattern.MULTILINE);
@@ -133,7 +138,7 @@ class AdviceTest {
         Terminal.Result result = terminal.run(words);
         assertThat(result.exitCode())
                 .as("%s%n%s%s", found, result.out(), result.err())
-                .isZero();
+                .isEqualTo(exitCode);
     }
 
     private String logged() {
@@ -242,11 +247,13 @@ class AdviceTest {
             await().atMost(LocalCluster.PATIENCE).until(() -> logged().contains("stop that node"));
         }
 
+        // One of three nodes may have missed writes, which the exit code tells.
         follow(
                 terminal(),
                 "rebuild --into",
                 this::logged,
-                Map.of("URL", nodes.a().httpUri().orElseThrow(), "DATA_DIR", data.resolve("node-a")));
+                Map.of("URL", nodes.a().httpUri().orElseThrow(), "DATA_DIR", data.resolve("node-a")),
+                7);
 
         assertHealthyWithFile("node-a");
     }
